@@ -2,9 +2,8 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # `pathctl import --keep-iscsid` replaces only multipathd under verified I/O. The host is reverted from that state, and
 # later imported completely. The WWID of tgt's LUN is not globally unique.
-[ "${KERNEL:-}" = qemu ] || kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
-traffic_iops=2
+traffic_iops=4
 needs multipathd iscsid tgtd
 . "$kernel_lib/services.sh"
 
@@ -27,7 +26,7 @@ fail_path() { # DAEMON
 import_with_foreign_map() { # OPTION…: pathd adopts the other map, and then the import must roll back
 	local status
 	dmsetup create foreign --table "0 8 multipath 0 0 1 1 round-robin 0 1 1 $loop 1"
-	PATHD_CHANGEOVER_TIMEOUT=2 ctl import "$@"
+	PATHD_CHANGEOVER_TIMEOUT=10 ctl import "$@"
 	status=$?
 	dmsetup remove --retry foreign
 	return $status
@@ -44,7 +43,7 @@ PEER=debian check "iscsid logs in" log_in 2
 iscsiadm -m node -o update -n node.startup -v automatic
 check "multipathd creates a map" wait_map 2 30 || exit
 before=$(devices)
-start_traffic 3600 || exit
+start_traffic 900 || exit
 
 # ---- replace multipathd, and revert that ----
 
@@ -73,10 +72,13 @@ fail_path multipathd
 
 # ---- replace multipathd, and then iscsid ----
 
-check "import --keep-iscsid succeeds again" ctl import --keep-iscsid
+refused "a first full import fails" "services were restored" 1 import_with_foreign_map
+check "import --keep-iscsid succeeds after that rollback" ctl import --keep-iscsid
+check "no login of the failed import remains" wait_until 10 has_sessions tcp
 refused "a full import fails if pathd cannot adopt a map" "iscsid has its sessions again" 1 import_with_foreign_map
 equals "that rollback restores iscsid, and keeps pathd" "$(daemons) $(login_lines)" "iscsid pathd 0"
-check "the sessions belong to iscsid again" wait_until 30 has_sessions tcp || ctl session list >&2
+check "the sessions belong to iscsid again" wait_until 10 has_sessions tcp
+equals "pathd claims none of these sessions" "$(find /run/pathd/claimed -name 'session*')" ""
 check "the full import succeeds" ctl import
 check "pathd then owns the sessions" wait_until 10 has_sessions iscsi
 equals "the automatic logins are persistent" "$(ctl persistent list --names | wc -l)" 2
