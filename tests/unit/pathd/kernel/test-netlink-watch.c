@@ -36,6 +36,7 @@ struct scenario {
 	bool few_retries;          /* the I/O of a disk without a map was interrupted before */
 	bool slow_drain;           /* a drop would hold the I/O */
 	bool loses_carrier;        /* at the start of the black hole */
+	bool without_socket;       /* only StatSN shows the responses */
 	bool target_pings;         /* the target's own pings pass the black hole */
 	uint64_t recovery_ms;      /* end of the black hole; 0: never */
 	uint64_t reset_ms;         /* the target resets the connection; 0: never */
@@ -52,6 +53,7 @@ struct conn {
 	const struct scenario *scenario;
 	uint64_t now_ms; /* since the start */
 	struct tcp_status sample;
+	struct tcp_status substitute; /* for a connection without a socket */
 	uint64_t last_ack_ms, last_rx_ms, sent_ms;
 	uint64_t unacked_ms;      /* when the oldest unacknowledged byte was sent, or NEVER */
 	uint64_t responses[4096]; /* due times of the responses */
@@ -156,7 +158,12 @@ static const struct tcp_status *sample(struct conn *conn)
 	conn->sample.send.sending = conn->unacked_ms != NEVER ||
 				    conn->now_ms < conn->scenario->upload_until_ms;
 	conn->sample.send.window_closed = window_closed(conn) && !drops_packets(conn);
-	return &conn->sample;
+	if (!conn->scenario->without_socket)
+		return &conn->sample;
+	conn->substitute = watch_status_without_tcp(&conn->watch,
+						    (uint32_t)conn->sample.received_bytes,
+						    conn->response_first < conn->response_count);
+	return &conn->substitute;
 }
 
 static bool has_commands(void *owner)
@@ -346,6 +353,12 @@ static const struct scenario scenarios[] = {
 	{ "an idle last path without a carrier is dropped after nop-timeout", TIMES(1000, 5000),
 	  COMMANDS(0, 10, 3, 1), BLACKHOLE(2000), .loses_carrier = true, .last_path = true,
 	  DIES(12000, 12030), COST(200, 2) },
+	{ "a last path without a socket and a carrier is dropped after nop-timeout",
+	  BUSY_UNTIL_FAULT, .loses_carrier = true, .last_path = true, .without_socket = true,
+	  DIES(14321, 14321 + SAMPLE_MS), COST(200, 2) },
+	{ "a last path without a socket survives a flap", BUSY_UNTIL_FAULT, .loses_carrier = true,
+	  .last_path = true, .without_socket = true, .recovery_ms = 4800, LIVES(20000),
+	  COST(200, 2) },
 };
 
 /* The write drain counts its wait from the start of the silence, which must not seem earlier. */
