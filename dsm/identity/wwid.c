@@ -152,3 +152,44 @@ void dsm_wwid_format(struct dsm_identity *identity, const char *vendor, const ch
 	format_original(identity, best, vendor, product);
 	wwid_reduce(identity->original_wwid, identity->wwid, sizeof(identity->wwid));
 }
+
+/* Programs differ in how they replace spaces and punctuation, so compare without those. */
+static bool has_form(const char *wwid, const char *prefix, const char *names, const char *value)
+{
+	char form[2 * DSM_WWID_SIZE], reduced[DSM_WWID_SIZE];
+
+	snprintf(form, sizeof(form), "%s%s%s", prefix, names, value);
+	wwid_reduce(form, form, sizeof(form));
+	wwid_reduce(wwid, reduced, sizeof(reduced));
+	for (const char *a = form, *b = reduced; *value; a++, b++) {
+		a += strspn(a, "_");
+		b += strspn(b, "_");
+		if (*a != *b || !*a)
+			return *a == *b;
+	}
+	return false;
+}
+
+bool dsm_wwid_is_derived(const char *wwid, const struct dsm_identity *identity, const char *vendor,
+			 const char *product)
+{
+	char names[DSM_WWID_SIZE];
+
+	snprintf(names, sizeof(names), "%s%s", vendor, product);
+	for (size_t i = 0; i < identity->count; i++) {
+		const struct dsm_designator *designator = &identity->designators[i];
+		const uint8_t *bytes = dsm_designator_bytes(identity, designator);
+		const char type[] = { "0123456789abcdef"[designator->type & 0x0f], '\0' };
+		char value[DSM_WWID_SIZE] = "";
+		struct writer writer = { .text = value, .size = sizeof(value) };
+
+		if (designator->code_set == 1) /* binary */
+			put_hex(&writer, bytes, designator->length);
+		else
+			put_text(&writer, bytes, designator->length);
+		if (has_form(wwid, type, "", value) || has_form(wwid, type, names, value))
+			return true;
+	}
+	return has_form(wwid, "", "", identity->wwid) || has_form(wwid, "", "", identity->serial) ||
+	       has_form(wwid, "S", names, identity->serial);
+}

@@ -76,6 +76,15 @@ int dsm_identity_decode(const uint8_t *page_83, size_t page_83_length, const uin
 			size_t page_80_length, const char *vendor, const char *product,
 			struct dsm_identity *out);
 
+/**
+ * dsm_wwid_is_derived - determine whether another program may have derived @wwid from @identity.
+ * @vendor, @product: as for dsm_identity_decode()
+ *
+ * Knows the forms of udev's ID_SERIAL and ID_SCSI_SERIAL, as scsi_id and sg3_utils set them.
+ */
+bool dsm_wwid_is_derived(const char *wwid, const struct dsm_identity *identity, const char *vendor,
+			 const char *product);
+
 enum dsm_identity_match {
 	DSM_IDENTITY_SAME,      /* the same logical unit */
 	DSM_IDENTITY_DIFFERENT, /* different logical units */

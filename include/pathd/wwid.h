@@ -7,6 +7,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
 #define WWID_ALPHABET "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz#+-.:=@_"
@@ -24,4 +25,25 @@ static inline void wwid_reduce(const char *text, char *out, size_t size)
 	for (size_t i = 0; i < length; i++)
 		out[i] = strchr(WWID_ALPHABET, text[i]) ? text[i] : '_';
 	out[length] = '\0';
+}
+
+/**
+ * wwid_unescape - copy @text, replacing each "\xNN" with its byte. Truncates, and returns @out.
+ *
+ * libdevmapper escapes the bytes outside the alphabet when multipath puts a WWID into a UUID.
+ */
+static inline char *wwid_unescape(const char *text, char *out, size_t size)
+{
+	size_t length = 0;
+
+	while (*text && length < size - 1) {
+		unsigned char byte = *text;
+		int used = 1;
+
+		sscanf(text, "\\x%2hhx%n", &byte, &used);
+		out[length++] = (char)byte;
+		text += used;
+	}
+	out[length] = '\0';
+	return out;
 }

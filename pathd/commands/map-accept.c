@@ -140,7 +140,7 @@ static int check_new_wwid(const struct acceptance *acceptance, const struct map_
 				 other->record->stored.name);
 	if (other &&
 	    (other->life == MAP_REMOVING ||
-	     (!other->published && map_is_preexisting(other->manager, other->record->stored.wwid))))
+	     (!other->published && map_is_preexisting(other->manager, map_dm_wwid(other->record)))))
 		return fault_set(fault, -EALREADY, "map %s is being changed; retry the command",
 				 other->record->stored.name);
 	/* The kernel itself refuses to remove an open map. */

@@ -385,7 +385,7 @@ static int reply_to_missing_map(struct manager *manager, const char *name,
 	struct removed_suggestions others = { 0 };
 	const struct map *map;
 
-	if (record && map_is_preexisting(manager, record->stored.wwid))
+	if (record && map_is_preexisting(manager, map_dm_wwid(record)))
 		return fault_set(fault, -EBUSY,
 				 "cannot remove map %s: it existed before pathd started and none of "
 				 "its paths has been verified since; log out of its sessions to "
@@ -415,7 +415,7 @@ int manager_map_remove(struct manager *manager, const char *map, bool force,
 		command_reply_unchanged(manager, reply, map, "already removed");
 		return 0;
 	}
-	if (!found->published && map_is_preexisting(manager, found->record->stored.wwid))
+	if (!found->published && map_is_preexisting(manager, map_dm_wwid(found->record)))
 		return fault_set(fault, -EBUSY,
 				 "cannot remove map %s: it existed before pathd started and has not "
 				 "been adopted yet; retry the command",
@@ -511,7 +511,7 @@ static void set_queueing(struct manager *manager, struct map_record *record, boo
 			 const struct manager_reply *reply)
 {
 	const char *name = record->stored.name;
-	const bool awaited = map_awaits_adoption(manager, record->stored.wwid);
+	const bool awaited = map_awaits_adoption(manager, map_dm_wwid(record));
 	struct command *command;
 
 	if (!awaited && record->map->outage.no_queueing == !on) {
@@ -527,7 +527,7 @@ static void set_queueing(struct manager *manager, struct map_record *record, boo
 	} else if (on) {
 		restore_queueing(manager, record);
 	} else {
-		manager->setup.plane_ops->host->map_expect(manager->plane, record->stored.wwid,
+		manager->setup.plane_ops->host->map_expect(manager->plane, map_dm_wwid(record),
 							   PLANE_NO_PATH_FAIL, 0);
 	}
 	command_release(command);
@@ -542,7 +542,7 @@ static struct map_record *find_record(struct manager *manager, const char *name,
 	struct map_record *record = map_record_find_by_name(manager, name);
 	struct map *map;
 
-	if (record && map_awaits_adoption(manager, record->stored.wwid))
+	if (record && map_awaits_adoption(manager, map_dm_wwid(record)))
 		return record;
 	map = map_find_or_fail(manager, name, fault);
 	return map ? map->record : NULL;

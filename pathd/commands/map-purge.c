@@ -86,7 +86,7 @@ static int check(const struct manager *manager, const struct map_record *record,
 		return fault_set_cause(fault, CAUSE_LUN_STILL_PRESENT, -EBUSY,
 				       "cannot purge map %s: its LUN is still present",
 				       record->stored.name);
-	if (map_is_preexisting(manager, record->stored.wwid))
+	if (map_is_preexisting(manager, map_dm_wwid(record)))
 		return fault_set(
 			fault, -EBUSY,
 			"cannot purge map %s: its device still exists; restore a path, or stop "

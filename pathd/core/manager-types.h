@@ -57,6 +57,7 @@ struct manager_setup {
 	const struct system_maps *system_maps; /* maps that the OS runs on; NULL: none */
 	/* early-boot instance; runs until the daemon with the stored state takes over */
 	bool early;
+	bool after_early;                /* this daemon has taken over from that instance */
 	manager_ids_fn read_cluster_ids; /* used with ids-from=corosync */
 	/* like corosync_read_nodes(); may be NULL */
 	void (*read_cluster_nodes)(struct dsm_node_list *out, char *names);

@@ -58,6 +58,7 @@ struct daemon {
 	struct fault secret_error; /* of a secret file at startup; code 0: none */
 	char plane_reason[200];
 	char boot_maps_file[OPTIONS_PATH_SIZE];
+	bool after_early;
 	char history_file[CONFIG_PATH_MAX + 16];
 	struct system_maps system_maps;
 	int lock_fd;
@@ -331,6 +332,7 @@ static int take_over(struct daemon *daemon, struct fault *fault)
 
 	if (open_state(daemon, fault) < 0 || lock_run_dir(daemon, RUN_LOCK_SUCCESSOR, fault) < 0)
 		return fault->code;
+	daemon->after_early = true;
 	/* Continue on error, for example with a full disk: the sessions still need a daemon. */
 	if (early_import_state(daemon->config->daemon.run_dir, daemon->store, daemon->secret_key,
 			       &import_error) < 0)
@@ -442,6 +444,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		.history_file = history_file(daemon),
 		.system_maps = &daemon->system_maps,
 		.early = daemon->options.early,
+		.after_early = daemon->after_early,
 		.read_cluster_ids = corosync_read_ids,
 		.read_cluster_nodes = corosync_read_nodes,
 		.check_conflicts = daemon->options.early ? NULL : check_conflicts,

@@ -169,6 +169,17 @@ static void on_remove_failed(void *owner, uint32_t map_id, const struct fault *f
 	plane->events->map_remove_failed(plane->owner, map_id, fault);
 }
 
+static void on_disk_mapped(void *owner, dev_t device)
+{
+	struct plane *plane = owner;
+	const struct kernel_session *session;
+	struct disk disk;
+
+	if (disks_by_device(plane->disks, device, &disk) &&
+	    (session = kernel_session_at(plane, &disk.port)))
+		plane->events->lun_mapped(plane->owner, session->session_id, disk.lun);
+}
+
 static void on_removed(void *owner, struct dm_map *map)
 {
 	struct plane *plane = owner;
@@ -190,6 +201,7 @@ const struct dm_maps_events kernel_maps_events = {
 	.loaded = on_loaded,
 	.load_failed = on_load_error,
 	.remove_failed = on_remove_failed,
+	.disk_mapped = on_disk_mapped,
 	.removed = on_removed,
 	.session_is_idle = session_is_idle,
 	.remove_disk = disks_unbind_unused,

@@ -61,6 +61,8 @@ struct dm_maps_events {
 	void (*remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
 	/** A new table has been loaded; see dm_maps_any_device(). */
 	void (*loaded)(void *owner, uint32_t map_id);
+	/** Another program has created a map with this disk. Called for each disk of its table. */
+	void (*disk_mapped)(void *owner, dev_t device);
 	/** The map no longer exists in the kernel. @map is freed after the call. */
 	void (*removed)(void *owner, struct dm_map *map);
 	/** Optional. Returns true only if the session is known to have no I/O. Must be cheap. */
@@ -196,7 +198,7 @@ void dm_map_refresh_users(struct dm_map *map);
 /** Updates map->kernel.user in a worker thread, unless that is in progress. */
 void dm_map_find_user(struct dm_map *map);
 
-/** Calls @visit with the name and WWID of each map that existed before this daemon started. */
+/** Calls @visit with the name and WWID of each map that this daemon did not create. */
 void dm_maps_visit_found(const struct dm_maps *maps,
 			 void (*visit)(void *owner, const char *name, const char *wwid),
 			 void *owner);

@@ -114,21 +114,11 @@ static void load_session_numbers(struct manager *manager, const struct store_ima
 						       image->isids[i].slot));
 }
 
-static int load_image(struct manager *manager, struct store_image *image, struct fault *fault)
-{
-	const int code = store_load(manager->setup.store, image, fault);
-
-	if (code < 0 || !maps_update_stored_wwids(manager, image))
-		return code;
-	store_image_free(image);
-	return store_load(manager->setup.store, image, fault);
-}
-
 static int load(struct manager *manager, struct fault *fault)
 {
 	struct store_image image = { 0 };
 	struct portal *portal;
-	int code = load_image(manager, &image, fault);
+	int code = store_load(manager->setup.store, &image, fault);
 
 	if (code < 0)
 		return code;

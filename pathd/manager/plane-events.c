@@ -170,6 +170,17 @@ static void on_disk_blocked(void *owner, uint32_t session_id, uint64_t lun)
 
 /* ---- maps ---- */
 
+static void on_lun_mapped(void *owner, uint32_t session_id, uint64_t lun)
+{
+	struct nexus *nexus = nexus_by_id(owner, session_id);
+	const struct path *path = nexus ? path_at(nexus, lun) : NULL;
+
+	if (path && path->map)
+		map_touch(path->map);
+	else if (path)
+		map_place_again(owner);
+}
+
 static void on_map_no_path_changed(void *owner, uint32_t map_id, bool has_no_path)
 {
 	struct map *map = map_by_id(owner, map_id);
@@ -273,7 +284,8 @@ static void on_map_changed_externally(void *owner, uint32_t map_id,
 			"group; pathd has restored them; use `pathctl map set`, `pathctl path "
 			"fail` or `pathctl path reinstate` instead",
 		[PLANE_OUTSIDE_NAME] =
-			"another program has renamed the map; pathd restores the name; use `pathctl map rename` instead",
+			"another program has renamed the map; pathd restores the name while the map "
+			"is not open; use `pathctl map rename` instead",
 		[PLANE_OUTSIDE_TABLE] =
 			"another program has loaded a device-mapper table into the map; pathd "
 			"restores its own table",
@@ -317,6 +329,7 @@ const struct plane_events manager_plane_events = {
 	.map_remove_failed = on_map_removal_result,
 	.map_removed = on_map_gone,
 	.map_changed_externally = on_map_changed_externally,
+	.lun_mapped = on_lun_mapped,
 	.session_hold_failed = on_session_hold_failed,
 	.session_lun_idle = on_session_lun_idle,
 	.nexus_found = on_nexus_found,

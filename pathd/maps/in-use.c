@@ -10,7 +10,7 @@ struct plane_map_user map_find_user(const struct manager *manager, const struct 
 	const struct map *map = record->map;
 
 	if (host) {
-		host->map_user(manager->plane, map ? map->id : PLANE_ALL_MAPS, record->stored.wwid,
+		host->map_user(manager->plane, map ? map->id : PLANE_ALL_MAPS, map_dm_wwid(record),
 			       &user);
 	} else if (map && map->users.count > 0) {
 		user.active = true;

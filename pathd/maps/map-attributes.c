@@ -491,7 +491,7 @@ static void inherit_attributes(struct map *map)
 	struct plane_found_map found;
 
 	if (geometry->capacity_blocks == 0 || !host ||
-	    !host->map_unadopted(manager->plane, map->record->stored.wwid, &found))
+	    !host->map_unadopted(manager->plane, map_dm_wwid(map->record), &found))
 		return;
 	map->inherited = true;
 	map->lun.read_only &= found.read_only;
@@ -514,7 +514,7 @@ static void inherit_size(struct path *path)
 	if (!host || path_knows_size(path) || !path_allows(path, PATH_HOLDS_ACCESS))
 		return;
 	if (!map->inherited) {
-		if (!host->map_unadopted(manager->plane, map->record->stored.wwid, &found))
+		if (!host->map_unadopted(manager->plane, map_dm_wwid(map->record), &found))
 			return;
 		geometry.block_bytes = found.block_bytes;
 		geometry.capacity_blocks = found.size_bytes / found.block_bytes;

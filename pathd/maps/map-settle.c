@@ -57,7 +57,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 bool map_is_new(const struct map *map)
 {
 	return !map->plan.published_usable &&
-	       !map_is_preexisting(map->manager, map->record->stored.wwid);
+	       !map_is_preexisting(map->manager, map_dm_wwid(map->record));
 }
 
 void map_settle_begin(struct manager *manager)

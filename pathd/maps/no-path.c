@@ -23,7 +23,7 @@ struct no_path_input no_path_settings(const struct manager *manager,
 	/* Swap space on a cluster disk must not end its protection, nor delay its failover. */
 	input.system = map_record_is_system(manager, record) ||
 		       (!input.reservation_wanted &&
-			system_maps_have(&manager->maps->swap, record->stored.wwid));
+			system_maps_have(&manager->maps->swap, map_dm_wwid(record)));
 	map_record_settings(record, &own);
 	if (own.specified & STORE_MAP_NO_PATH)
 		input.configured = (struct map_no_path){ own.no_path, own.no_path_timeout_ms };
@@ -55,7 +55,7 @@ void no_path_set_preexisting(struct manager *manager, const struct map_record *r
 		return;
 	input.unmapped = notes_have_map(manager, record, NOTE_UNMAPPED);
 	no_path = no_path_policy(&input);
-	host->map_expect(manager->plane, record->stored.wwid, no_path.action, no_path.timeout_ms);
+	host->map_expect(manager->plane, map_dm_wwid(record), no_path.action, no_path.timeout_ms);
 }
 
 void no_path_set_queueing(struct map *map, bool on)
@@ -73,7 +73,7 @@ void no_path_restore_queueing(struct map *map)
 
 	map->outage.no_queueing = notes_have_map(manager, map->record, NOTE_NO_QUEUEING) &&
 				  (!manager->setup.plane_ops->host ||
-				   map_is_preexisting(manager, map->record->stored.wwid));
+				   map_is_preexisting(manager, map_dm_wwid(map->record)));
 	notes_set_map(manager, map->record, NOTE_NO_QUEUEING, map->outage.no_queueing);
 }
 
@@ -82,7 +82,7 @@ void no_path_set_swap(struct manager *manager, const struct system_maps *swap)
 	struct map *map;
 
 	list_for_each(map, &manager->maps->all, node) {
-		const char *wwid = map->record->stored.wwid;
+		const char *wwid = map_dm_wwid(map->record);
 
 		if (system_maps_have(swap, wwid) != system_maps_have(&manager->maps->swap, wwid))
 			map_touch(map);

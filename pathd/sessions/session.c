@@ -333,7 +333,7 @@ static void abandon_maps(const struct nexus *ending)
 		if (map_record_has_target(record, nexus_array_name(ending)) &&
 		    !has_other_nexus(record, ending))
 			manager->setup.plane_ops->host->map_abandon(manager->plane,
-								    record->stored.wwid, true);
+								    map_dm_wwid(record), true);
 }
 
 void session_free(struct session *session)

@@ -173,7 +173,7 @@ struct unmanaged_maps {
 static void count_if_unmanaged(void *owner, const char *name, const char *identity)
 {
 	struct unmanaged_maps *maps = owner;
-	const struct map_record *record = map_record_find(maps->manager, identity);
+	const struct map_record *record = map_record_find_any(maps->manager, identity);
 
 	if (!(record && (record->map || map_record_is_shown(maps->manager, record))) &&
 	    maps->count++ == 0)

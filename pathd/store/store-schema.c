@@ -20,7 +20,7 @@
 
 #define APPLICATION_ID 0x70617468 /* "path" */
 #define OLDEST_VERSION 16         /* of pathd 0.2.0, which an old initramfs can still contain */
-#define VERSION 21
+#define VERSION 22
 
 /* machine and host identify the host that created the state directory: struct machine. */
 static const char node_table[] =
@@ -53,6 +53,7 @@ static const struct step {
 	  "ALTER TABLE node ADD uses_reservations INTEGER NOT NULL DEFAULT 0; "
 	  "ALTER TABLE node ADD arbiter TEXT NOT NULL DEFAULT ''; "
 	  "ALTER TABLE node ADD nodes TEXT NOT NULL DEFAULT ''" },
+	{ 22, "maps", "ALTER TABLE maps ADD dm_wwid TEXT NOT NULL DEFAULT ''" },
 };
 
 static int make_node(sqlite3 *database, const struct machine *machine, struct fault *fault)

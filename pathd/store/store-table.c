@@ -184,6 +184,7 @@ const struct store_table store_maps = {
 		TEXT("alias", store_map, alias),
 		TEXT("original_wwid", store_map, original_wwid),
 		TEXT("accepted_wwid", store_map, accepted_wwid),
+		TEXT("dm_wwid", store_map, dm_wwid),
 		TEXT("first_name", store_map, first_name),
 		NUMBER("specified", store_map, specified, UINT32_MAX),
 		TEXT("policy", store_map, policy),

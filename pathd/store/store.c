@@ -390,38 +390,6 @@ int store_apply(struct store *store, const struct store_change *changes, size_t 
 	return commit(database, fault);
 }
 
-static int update_wwid(sqlite3 *database, const char *text, const char *from, const char *to,
-		       struct fault *fault)
-{
-	cleanup(sql_end) struct sql sql = { 0 };
-
-	if (sql_prepare(database, text, &sql, fault) < 0)
-		return fault->code;
-	sql_put_text(&sql, to);
-	sql_put_text(&sql, from);
-	return sql_run(&sql, fault);
-}
-
-/* The other tables follow through their foreign keys. */
-int store_change_wwid(struct store *store, const struct store_map *map, const char *wwid,
-		      struct fault *fault)
-{
-	sqlite3 *database = store->database;
-
-	if (sql_execute(database, "BEGIN IMMEDIATE", fault) < 0)
-		return fault->code;
-	if (update_wwid(database,
-			"UPDATE maps SET original_wwid = coalesce(nullif(original_wwid, ''), wwid), "
-			"wwid = ? WHERE wwid = ?",
-			map->wwid, wwid, fault) < 0 ||
-	    update_wwid(database, "UPDATE reservations SET wwid = ? WHERE wwid = ?", map->wwid,
-			wwid, fault) < 0) {
-		sql_execute(database, "ROLLBACK", NULL);
-		return fault->code;
-	}
-	return commit(database, fault);
-}
-
 /* Apply one submission of a batch. A savepoint keeps its failure from affecting the others. */
 static void change_submission(sqlite3 *database, struct submission *submission)
 {

@@ -167,6 +167,8 @@ struct store_map {
 	char original_wwid[STORE_WWID_SIZE];
 	/* the original WWID that its LUN reports since `pathctl map accept`; "": unchanged */
 	char accepted_wwid[STORE_WWID_SIZE];
+	/* the WWID in the device-mapper UUID of an adopted map, if it differs; "": ->wwid */
+	char dm_wwid[STORE_WWID_SIZE];
 	unsigned int specified; /* mask of store_map_field */
 	char policy[STORE_POLICY_SIZE];
 	enum policy_failback failback;
@@ -552,14 +554,6 @@ struct store_change {
  */
 int store_apply(struct store *store, const struct store_change *changes, size_t count,
 		struct fault *fault);
-
-/**
- * store_change_wwid - change the WWID of @map, and of all records that belong to it, to @wwid.
- *
- * Also sets ->original_wwid if it is empty. Blocks. Errors are as for store_apply().
- */
-int store_change_wwid(struct store *store, const struct store_map *map, const char *wwid,
-		      struct fault *fault);
 
 /** Completion, called in the main loop. @code is as for store_apply(); @fault is valid if < 0. */
 typedef void (*store_done_fn)(void *owner, int code, const struct fault *fault);

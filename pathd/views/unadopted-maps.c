@@ -10,7 +10,7 @@ static bool read_record(const struct manager *manager, const struct map_record *
 {
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 
-	return host && host->map_unadopted(manager->plane, record->stored.wwid, out);
+	return host && host->map_unadopted(manager->plane, map_dm_wwid(record), out);
 }
 
 bool unadopted_map_read(const struct map *map, struct plane_found_map *out)

@@ -124,7 +124,7 @@ static void add_map(void *owner, const struct map *map)
 	char device[32];
 
 	put_text(out, "map", name);
-	put_text(out, "wwid", map->record->stored.wwid);
+	put_text(out, "wwid", map_shown_wwid(map->record, (char[STORE_WWID_SIZE]){ 0 }));
 	put_map_location(out, map);
 	put_text(out, "portal", "");
 	map_put_volume(out, map);

@@ -106,11 +106,16 @@ static void on_io_report(void *owner, uint32_t map_id, const struct plane_io_rep
 {
 }
 
+static void on_disk_mapped(void *owner, dev_t device)
+{
+}
+
 static const struct dm_maps_events events = {
 	.path_failed = on_path_failed,
 	.loaded = on_loaded,
 	.load_failed = on_map_error,
 	.remove_failed = on_remove_failed,
+	.disk_mapped = on_disk_mapped,
 	.removed = on_removed,
 };
 
@@ -167,7 +172,7 @@ static void do_publish(struct drive *drive, char **words, size_t count)
 {
 	struct dm_maps_path entries[POLICY_PATHS_MAX];
 	struct plane_path paths[POLICY_PATHS_MAX];
-	struct plane_map_config config = { .paths = paths };
+	struct plane_map_config config = { .paths = paths, .renamed = true };
 	struct fault fault = { 0 };
 
 	if (count < 7)

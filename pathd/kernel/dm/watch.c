@@ -3,16 +3,18 @@
  * Detect changes to maps that pathd did not make. The control descriptor becomes readable on any
  * event of any map. pathd then lists all maps and rereads those whose event number changed. Kernel
  * uevents are monitored as well: they identify the map of a failed path immediately, and they are
- * the only notification that another program has loaded a table.
+ * the only notification that another program has loaded a table or created a map.
  */
 #include "map.h"
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/sysmacros.h>
 
 #include "base/cleanup.h"
 #include "kernel/uevent-socket.h"
 #include "util/memory.h"
+#include "util/text-file.h"
 #include "util/timer.h"
 #include "util/time-slice.h"
 
@@ -28,7 +30,17 @@ struct dm_watch {
 	size_t maps_left;              /* number of maps to check, from the head of maps->all */
 	sd_event_source *timer;        /* enabled while a list is scheduled */
 	uint64_t next_ms;              /* earliest time for the next list */
+	bool overflowed;               /* uevents were lost since the last list */
 };
+
+static void examine_device(struct dm_maps *maps, dev_t device)
+{
+	char path[64], uuid[DM_UUID_MAX + 1];
+
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/dm/uuid", major(device), minor(device));
+	if (text_file_line(AT_FDCWD, path, uuid, sizeof(uuid)) > 0)
+		dm_maps_find(maps, uuid);
+}
 
 /* ---- the list ---- */
 
@@ -94,6 +106,10 @@ static void on_listed(struct pool_job *pool_job)
 
 	watch->job = NULL;
 	if (!job->pool.cancelled && !watch->maps->closing && job->result.fault.code == 0) {
+		for (size_t i = 0; watch->overflowed && i < job->result.list_count; i++)
+			if (!dm_map_by_device(watch->maps, job->result.list[i].device))
+				examine_device(watch->maps, job->result.list[i].device);
+		watch->overflowed = false;
 		watch->maps_left = mark_changed(watch->maps, &job->result);
 		sd_event_source_set_enabled(watch->check_source, SD_EVENT_ONESHOT);
 	}
@@ -143,13 +159,24 @@ static void on_uevent(void *owner, const struct uevent *uevent)
 	const struct dm_watch *watch = owner;
 	struct dm_map *map = dm_map_by_device(watch->maps, uevent->device);
 
-	if (!map || uevent->subject != UEVENT_DISK || uevent->action != UEVENT_CHANGE)
+	if (uevent->subject != UEVENT_DISK || uevent->action != UEVENT_CHANGE)
 		return;
-	map->work.reread |= !uevent->dm_action[0];
 	/* `blockdev --setro` causes no uevent, so a table has made the device read-only. */
-	map->work.read_only_loaded |= uevent->became_read_only;
-	if (!uevent->dm_action[0] || strcmp(uevent->dm_action, "PATH_FAILED") == 0)
+	if (map)
+		map->work.read_only_loaded |= uevent->became_read_only;
+	/* Look up the UUID: a new map can have the device number of one that was just removed. */
+	if (!uevent->dm_action[0])
+		examine_device(watch->maps, uevent->device);
+	else if (map && strcmp(uevent->dm_action, "PATH_FAILED") == 0)
 		dm_map_refresh_status(map);
+}
+
+static void on_overflow(void *owner)
+{
+	struct dm_watch *watch = owner;
+
+	watch->overflowed = true;
+	list_maps(watch);
 }
 
 /* ---- open and close ---- */
@@ -178,7 +205,7 @@ int watch_open(struct dm_maps *maps, struct dm_watch **out, struct fault *fault)
 
 	watch->maps = maps;
 	watch->uevents = (struct uevent_socket){ .received = on_uevent,
-						 .overflowed = list_maps,
+						 .overflowed = on_overflow,
 						 .owner = watch };
 	watch->control_fd = dm_control_open(fault);
 	if (watch->control_fd < 0)

@@ -89,7 +89,7 @@ static bool find_map(struct manager *manager, const char *device, struct volume 
 					  ? record->map
 					  : NULL;
 
-		if ((map || host->map_unadopted(manager->plane, record->stored.wwid, &found)) &&
+		if ((map || host->map_unadopted(manager->plane, map_dm_wwid(record), &found)) &&
 		    strcmp(found.device, device) == 0) {
 			*out = (struct volume){ .record = record, .map = map };
 			return true;

@@ -57,6 +57,19 @@ void map_refuse_path(struct path *path, const char *why, const char *hint);
 /** Removes a path from its map, and lets map_choose_lun() decide on it again. */
 void map_evict_path(struct path *path);
 
+/* map-adopt.c */
+/** Returns whether a pre-existing map holds the path's disk, and gets the WWID in its UUID. */
+bool path_is_in_kernel_map(const struct path *path, char wwid[PLANE_NAME_MAX]);
+/** Returns whether a pre-existing map has any WWID that was derived from the LUN's identifiers. */
+bool path_wwid_is_preexisting(const struct path *path);
+/**
+ * Returns whether the pre-existing map that holds the path's disk is the device of @record. Changes
+ * ->dm_wwid accordingly, in memory only.
+ */
+bool map_record_adopt(struct map_record *record, const struct path *path);
+/** If @map has no device, makes it adopt the pre-existing map on its disks, with its name and UUID. */
+void map_adopt_device(struct map *map);
+
 /* map-lun.c */
 extern const char duplicate_lun_hint[];
 /**
@@ -121,19 +134,12 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
 /** Returns -EEXIST if the kernel's maps of two LUNs with the same WWID have swapped their WWIDs. */
 int map_record_check_kernel_map(const struct map_record *record, const struct path *path,
 				struct fault *fault);
-/** Returns whether a pre-existing map has the WWID of the path's LUN, in either form. */
-bool path_wwid_is_preexisting(const struct path *path);
 /**
  * Chooses the WWID of a new map: that of the LUN, with a numeric suffix if it is already in use.
  * Sets ->wwid and ->original_wwid of the zeroed @out.
  */
 int map_choose_wwid(struct manager *manager, const struct path *path, struct store_map *out,
 		    struct fault *fault);
-/**
- * Reduces the stored WWIDs to the alphabet of pathd/wwid.h, unless the kernel has a map with the
- * original WWID. Blocks; for startup. Returns true if @image must be loaded again.
- */
-bool maps_update_stored_wwids(struct manager *manager, struct store_image *image);
 /**
  * Returns whether @identity refers to this record's LUN on every host. If several LUNs report the
  * same WWID, the WWID without a suffix does not: each host may have given it to a different LUN.

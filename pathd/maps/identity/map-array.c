@@ -14,7 +14,6 @@
 
 #include "base/cleanup.h"
 #include "pathd/wwid.h"
-#include "util/log.h"
 #include "identity.h"
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
@@ -88,14 +87,6 @@ static struct map_record *find_by_original(struct manager *manager, const char *
 		if (strcmp(map_record_original_wwid(record), original) == 0)
 			return record;
 	return NULL;
-}
-
-bool path_wwid_is_preexisting(const struct path *path)
-{
-	const struct dsm_identity *identity = &path->dsm.lun.identity;
-
-	return map_is_preexisting(path->nexus->manager, identity->wwid) ||
-	       map_is_preexisting(path->nexus->manager, identity->original_wwid);
 }
 
 /* ---- WWID suffixes ---- */
@@ -259,7 +250,7 @@ static struct map_record *find_accepted(struct manager *manager, const struct pa
 		struct map_record *record = container_of(node, struct map_record, by_reported_wwid);
 
 		if (record->stored.accepted_wwid[0] && may_use(manager, record, path) &&
-		    (map_is_preexisting(manager, record->stored.wwid) ||
+		    (map_is_preexisting(manager, map_dm_wwid(record)) ||
 		     !path_wwid_is_preexisting(path)))
 			return record;
 	}
@@ -278,7 +269,7 @@ struct map_record *map_record_for(struct manager *manager, const struct path *pa
 	record = find_by_original(manager, wwid);
 	if (record && may_use(manager, record, path))
 		return record;
-	if (!record && path->dsm.lun.identity.worldwide && !map_record_find(manager, wwid))
+	if (!record && path->dsm.lun.identity.worldwide && !map_record_find_any(manager, wwid))
 		return NULL;
 	/* The LUN that had the WWID without a suffix may never have returned. */
 	for (; node; node = hash_next(node)) {
@@ -297,7 +288,7 @@ int map_record_check_kernel_map(const struct map_record *record, const struct pa
 				struct fault *fault)
 {
 	const struct manager *manager = path->nexus->manager;
-	const char *wwid = record->stored.wwid;
+	const char *wwid = map_dm_wwid(record);
 	char holder[PLANE_NAME_MAX];
 
 	if (!map_is_preexisting(manager, wwid))
@@ -341,7 +332,7 @@ static bool find_preexisting_wwid(const struct manager *manager, const struct pa
 
 static bool has_record(struct manager *manager, const char *wwid)
 {
-	return map_record_find(manager, wwid) || find_by_original(manager, wwid);
+	return map_record_find_any(manager, wwid) || find_by_original(manager, wwid);
 }
 
 static bool is_taken(struct manager *manager, const struct path *path, const char *wwid)
@@ -381,79 +372,6 @@ int map_choose_wwid(struct manager *manager, const struct path *path, struct sto
 
 		if (code < 0)
 			return code;
-		/* The UUID of a device-mapper device cannot change. */
-		if (map_is_preexisting(manager, out->original_wwid)) {
-			memcpy(out->wwid, out->original_wwid, sizeof(out->wwid));
-			return 0;
-		}
 	}
 	return make_unique(manager, path, identity->wwid, out->wwid, fault);
-}
-
-/* ---- reducing stored WWIDs ---- */
-
-static bool is_stored(const struct store_image *image, const char *wwid)
-{
-	for (size_t i = 0; i < image->map_count; i++)
-		if (strcmp(image->maps[i].wwid, wwid) == 0)
-			return true;
-	return false;
-}
-
-/* The suffix must be derived from the map's first target, like that of a new map. */
-static uint32_t first_suffix(const struct store_image *image, const char *wwid)
-{
-	for (size_t i = 0; i < image->map_target_count; i++)
-		if (strcmp(image->map_targets[i].wwid, wwid) == 0)
-			return (uint32_t)hash_text(image->map_targets[i].target_name);
-	return 0;
-}
-
-/*
- * Returns false if the map keeps its WWID. While the kernel has a map with the original WWID, from
- * before an upgrade or from an old initramfs, the record must have that WWID to adopt the map.
- */
-static bool find_new_wwid(const struct manager *manager, const struct store_image *image,
-			  const struct store_map *map, char wwid[STORE_WWID_SIZE])
-{
-	char reduced[STORE_WWID_SIZE];
-	uint32_t number;
-	int length = 0;
-
-	if (wwid_is_reduced(original_of(map)) || map_is_preexisting(manager, map->wwid))
-		return false;
-	if (wwid_is_reduced(map->wwid)) {
-		memcpy(wwid, map->original_wwid, STORE_WWID_SIZE);
-		return map_is_preexisting(manager, wwid);
-	}
-	wwid_reduce(map->wwid, reduced, sizeof(reduced));
-	memcpy(wwid, reduced, sizeof(reduced));
-	number = first_suffix(image, map->wwid);
-	while (length < STORE_WWID_SIZE && is_stored(image, wwid))
-		length = snprintf(wwid, STORE_WWID_SIZE, "%s-%08x", reduced, number++);
-	return length < STORE_WWID_SIZE;
-}
-
-bool maps_update_stored_wwids(struct manager *manager, struct store_image *image)
-{
-	bool changed = false;
-
-	for (size_t i = 0; i < image->map_count; i++) {
-		struct store_map *map = &image->maps[i];
-		struct fault fault = { 0 };
-		char wwid[STORE_WWID_SIZE];
-
-		if (!find_new_wwid(manager, image, map, wwid))
-			continue;
-		if (store_change_wwid(manager->setup.store, map, wwid, &fault) < 0) {
-			log_line(LOG_LEVEL_WARNING, "cannot change the WWID of map %s to %s: %s",
-				 map->name, wwid, fault.text);
-			continue;
-		}
-		log_line(LOG_LEVEL_INFO, "changed the WWID of map %s from %s to %s", map->name,
-			 map->wwid, wwid);
-		memcpy(map->wwid, wwid, sizeof(wwid));
-		changed = true;
-	}
-	return changed;
 }

@@ -83,7 +83,7 @@ static void update_removal(struct map *map, const struct nexus *nexus)
 	const bool stays = notes_have_map(map->manager, map->record, NOTE_REMOVED) &&
 			   nexus->presence.state != NEXUS_KNOWN &&
 			   map_expects_path_of(map, nexus) &&
-			   !map_is_preexisting(map->manager, map->record->stored.wwid);
+			   !map_is_preexisting(map->manager, map_dm_wwid(map->record));
 
 	notes_set_map(map->manager, map->record, NOTE_REMOVED, stays);
 	map_set_hold(map, MAP_HOLD_REMOVED, stays || (map->holds & MAP_HOLD_DETACH));
@@ -415,7 +415,7 @@ static bool is_excluded(const struct path *path, const struct map_match *found)
 
 	if (record)
 		return map_record_excluded(record) && !found->map->published &&
-		       !map_is_preexisting(found->map->manager, record->stored.wwid);
+		       !map_is_preexisting(found->map->manager, map_dm_wwid(record));
 	return map_config_excludes(path);
 }
 
@@ -426,7 +426,9 @@ static bool had_map(struct path *path)
 	const char *wwid = path->dsm.lun.identity.wwid;
 
 	return map_record_for(manager, path) || boot_maps_find_name(manager, wwid) ||
-	       (path->dsm.lun.identity.worldwide && path_wwid_is_preexisting(path));
+	       (path_wwid_is_preexisting(path) &&
+		(path->dsm.lun.identity.worldwide ||
+		 path_is_in_kernel_map(path, (char[PLANE_NAME_MAX]){ 0 })));
 }
 
 /* @another: receives the result of find_second_path(), if that is called */

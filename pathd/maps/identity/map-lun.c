@@ -181,18 +181,6 @@ static uint64_t lowest_unprobed(const struct nexus *nexus)
 	return lowest;
 }
 
-/* Returns whether the path's disk is in a dm-multipath map that existed before pathd started. */
-static bool is_in_kernel_map(const struct path *path)
-{
-	const struct manager *manager = path->nexus->manager;
-	char wwid[PLANE_NAME_MAX] = "";
-
-	if (manager->setup.plane_ops->host)
-		manager->setup.plane_ops->host->lun_map_wwid(manager->plane, path->nexus->id,
-							     path->lun, wwid);
-	return wwid[0] != '\0';
-}
-
 /* Another LUN of the session may turn out to have the same WWID, and take precedence. */
 static bool must_wait(const struct path *path)
 {
@@ -201,11 +189,13 @@ static bool must_wait(const struct path *path)
 
 	if (path->nexus->number == 0 || unprobed < path->lun)
 		return true;
-	if (!path_wwid_is_preexisting(path) || is_in_kernel_map(path))
+	if (!path_wwid_is_preexisting(path) ||
+	    path_is_in_kernel_map(path, (char[PLANE_NAME_MAX]){ 0 }))
 		return false;
 	/* The kernel's map may be mounted, so its LUN takes precedence over a lower one. */
 	list_for_each(other, &path->nexus->skipped, skipped)
-		if (is_same_wwid(other, path) && is_in_kernel_map(other))
+		if (is_same_wwid(other, path) &&
+		    path_is_in_kernel_map(other, (char[PLANE_NAME_MAX]){ 0 }))
 			return true;
 	return unprobed != UINT64_MAX;
 }
@@ -375,7 +365,9 @@ void nexus_place_skipped(struct nexus *nexus)
 	unprobed = lowest_unprobed(nexus);
 	list_for_each(path, &nexus->skipped, skipped)
 		if (path->lun < unprobed && path->dsm.verified)
-			candidates[count++] = (struct candidate){ path, is_in_kernel_map(path) };
+			candidates[count++] = (struct candidate){
+				path, path_is_in_kernel_map(path, (char[PLANE_NAME_MAX]){ 0 })
+			};
 	qsort(candidates, count, sizeof(*candidates), compare_candidates);
 	for (size_t i = 0; i < count; i++)
 		map_place_path(candidates[i].path);

@@ -160,9 +160,9 @@ static void abandon_maps_without_lun(const struct nexus *nexus)
 
 	list_for_each(record, &manager->maps->records, node)
 		if (host && !record->map && nexus_should_provide_path(nexus, record) &&
-		    host->map_unadopted(manager->plane, record->stored.wwid, &found) &&
+		    host->map_unadopted(manager->plane, map_dm_wwid(record), &found) &&
 		    all_sessions_lack_lun(manager, record))
-			host->map_abandon(manager->plane, record->stored.wwid, false);
+			host->map_abandon(manager->plane, map_dm_wwid(record), false);
 }
 
 void nexus_update_missing(struct nexus *nexus)

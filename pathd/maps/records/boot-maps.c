@@ -5,7 +5,7 @@
  * open one path of such a disk as soon as udev announces it.
  *
  * The list is a file next to the configuration, with one line for each map: WWID [NAME
- * [protected]]. Its WWIDs are always reduced, even while a map still has its original WWID.
+ * [protected] [uuid=mpath-WWID]]. The first WWID is always reduced.
  */
 #include <errno.h>
 #include <limits.h>
@@ -15,6 +15,7 @@
 #include "base/cleanup.h"
 #include "base/whole-file.h"
 #include "pathd/wwid.h"
+#include "map-name.h"
 #include "records.h"
 #include "util/log.h"
 #include "util/memory.h"
@@ -22,12 +23,14 @@
 #include "host/system-maps.h"
 
 #define PROTECTED "protected"
+#define UUID " uuid=mpath-"
 
 struct boot_map {
 	struct list node; /* in manager->maps->boot_maps */
 	struct hash_node by_wwid;
 	char wwid[PLANE_NAME_MAX];
-	char name[PLANE_NAME_MAX]; /* "": no name yet */
+	char name[PLANE_NAME_MAX];     /* "": no name yet */
+	char dm_wwid[STORE_WWID_SIZE]; /* see struct store_map */
 	/* uses reservations: only a daemon that knows the fence state may create it */
 	bool protected;
 };
@@ -85,8 +88,9 @@ static char *format(const struct manager *manager)
 	if (!out)
 		return NULL;
 	list_for_each(boot_map, &manager->maps->boot_maps, node)
-		fprintf(out, "%s %s%s\n", boot_map->wwid, boot_map->name,
-			boot_map->protected ? " " PROTECTED : "");
+		fprintf(out, "%s %s%s%s%s\n", boot_map->wwid, boot_map->name,
+			boot_map->protected ? " " PROTECTED : "", *boot_map->dm_wwid ? UUID : "",
+			boot_map->dm_wwid);
 	if (fclose(out) != 0)
 		free(take(text));
 	return text;
@@ -167,12 +171,15 @@ static void read_line(struct manager *manager, const char *line)
 	boot_map = add(manager, wwid);
 	if (!boot_map)
 		return;
-	if (plane_name_is_valid(name))
+	if (map_name_can_be_kept(name))
 		strcpy(boot_map->name, name);
 	boot_map->protected = strcmp(word, PROTECTED) == 0;
+	sscanf(strstr(line, UUID) ?: "", UUID "%127s", boot_map->dm_wwid);
 	if (config_claims_non_iscsi(manager->setup.config))
 		manager->setup.plane_ops->host->lun_expect(manager->plane, wwid, true);
-	else if (!manager->setup.early && !system_maps_have(manager->setup.system_maps, wwid))
+	else if (!manager->setup.early &&
+		 !system_maps_have(manager->setup.system_maps,
+				   *boot_map->dm_wwid ? boot_map->dm_wwid : wwid))
 		boot_maps_remove(manager, wwid);
 }
 
@@ -243,10 +250,12 @@ void boot_maps_update(const struct map *map)
 		return;
 	boot_map = find(manager, stored->wwid) ?: add(manager, stored->wwid);
 	if (!boot_map ||
-	    (boot_map->protected == protected && strcmp(boot_map->name, stored->name) == 0))
+	    (boot_map->protected == protected && strcmp(boot_map->name, stored->name) == 0 &&
+	     strcmp(boot_map->dm_wwid, stored->dm_wwid) == 0))
 		return;
 	boot_map->protected = protected;
 	strcpy(boot_map->name, stored->name);
+	strcpy(boot_map->dm_wwid, stored->dm_wwid);
 	write_file(manager);
 }
 
@@ -255,6 +264,13 @@ const char *boot_maps_find_name(const struct manager *manager, const char *wwid)
 	const struct boot_map *boot_map = find(manager, wwid);
 
 	return boot_map ? boot_map->name : NULL;
+}
+
+const char *boot_maps_find_dm_wwid(const struct manager *manager, const char *wwid)
+{
+	const struct boot_map *boot_map = find(manager, wwid);
+
+	return boot_map ? boot_map->dm_wwid : "";
 }
 
 bool boot_maps_should_defer(const struct path *path)

@@ -124,7 +124,7 @@ static bool may_expire(const struct manager *manager, const struct map_record *r
 	return !has_settings(manager, record) && !has_keys(record) && !has_clone(record) &&
 	       record->drain_timeout_us == 0 && record->crash_recovery != MAP_RECOVERY_UNLISTED &&
 	       !map_record_is_system(manager, record) &&
-	       !map_is_preexisting(manager, record->stored.wwid);
+	       !map_is_preexisting(manager, map_dm_wwid(record));
 }
 
 struct map_record *expiry_next_record(struct manager *manager)

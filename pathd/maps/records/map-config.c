@@ -27,7 +27,10 @@ static const struct config_object *find_section(const struct manager *manager, c
 
 void map_record_link_config(struct manager *manager, struct map_record *record)
 {
-	record->declared = find_section(manager, record->stored.wwid, record->stored.original_wwid);
+	char shown[STORE_WWID_SIZE];
+
+	record->declared = find_section(manager, record->stored.wwid, record->stored.original_wwid)
+				   ?: find_section(manager, map_shown_wwid(record, shown), "");
 }
 
 void map_records_link_config(struct manager *manager)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "pathd/wwid.h"
 #include "config/config-objects.h"
 #include "util/memory.h"
 #include "records.h"
@@ -100,20 +101,24 @@ bool map_name_is_automatic(const struct manager *manager, const struct map_recor
 {
 	char name[PLANE_NAME_MAX];
 
-	name_of_wwid(record->stored.wwid, name);
+	name_of_wwid(map_dm_wwid(record), name);
 	return strcmp(name, record->stored.name) == 0 || is_generated(manager, record->stored.name);
 }
 
-/* A pre-existing map keeps its name, because configuration files may refer to it. */
-static bool keep_name(struct manager *manager, struct map_record *record)
+bool map_name_can_be_kept(const char *name)
+{
+	return *name && *name != '.' && name[strspn(name, WWID_ALPHABET "\\")] == '\0';
+}
+
+bool map_name_keep(struct manager *manager, const struct map_record *record, char *out)
 {
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	char name[PLANE_NAME_MAX];
 
-	if (!host || !host->map_found(manager->plane, record->stored.wwid, name) ||
-	    !plane_name_is_valid(name) || map_name_taken(manager, name, record))
+	if (!host || !host->map_found(manager->plane, map_dm_wwid(record), name) ||
+	    !map_name_can_be_kept(name) || map_name_taken(manager, name, record))
 		return false;
-	memcpy(record->stored.name, name, sizeof(name));
+	strcpy(out, name);
 	return true;
 }
 
@@ -139,7 +144,7 @@ void map_name_choose(const struct path *path, struct map_record *record,
 	const char *known = boot_maps_find_name(manager, record->stored.wwid);
 	char *name = record->stored.name;
 
-	if (keep_name(manager, record) || map_record_use_config_name(path, record))
+	if (map_name_keep(manager, record, name) || map_record_use_config_name(path, record))
 		return;
 	if (known && *known && !map_name_taken(manager, known, record)) {
 		strcpy(name, known);

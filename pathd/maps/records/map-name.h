@@ -12,6 +12,13 @@ void map_names_load(struct manager *manager, const struct store_image *image);
 /** Sets the name of a new record. */
 void map_name_choose(const struct path *path, struct map_record *record,
 		     const struct config_map *config);
+/** Like plane_name_is_valid(), but also accepts the punctuation that libdevmapper puts in a name. */
+bool map_name_can_be_kept(const char *name);
+/**
+ * Gets the name of the record's pre-existing map, which configuration files may refer to. Returns
+ * false and leaves @out unchanged if there is no such map, or the record cannot have its name.
+ */
+bool map_name_keep(struct manager *manager, const struct map_record *record, char *out);
 /** Returns the counter of the configured prefix, and creates it if necessary. */
 struct store_name_counter *map_name_counter(struct manager *manager,
 					    const struct config_map *config);

@@ -22,6 +22,16 @@ struct map_record *map_record_find(struct manager *manager, const char *wwid)
 	return NULL;
 }
 
+struct map_record *map_record_find_any(struct manager *manager, const char *wwid)
+{
+	struct map_record *record;
+
+	list_for_each(record, &manager->maps->records, node)
+		if (record->stored.dm_wwid[0] && strcmp(record->stored.dm_wwid, wwid) == 0)
+			return record;
+	return map_record_find(manager, wwid);
+}
+
 static bool is_name_or_alias(const struct manager *manager, const char *name,
 			     const struct map_record *except)
 {
@@ -111,11 +121,13 @@ static bool is_wwid(const char *wwid, const char *text)
 bool map_record_matches_name(const struct map_record *record, const char *name)
 {
 	static const char directory[] = "/dev/mapper/";
+	char shown[STORE_WWID_SIZE];
 
 	if (strncmp(name, directory, strlen(directory)) == 0)
 		return strcmp(record->stored.name, name + strlen(directory)) == 0;
 	return strcmp(record->stored.name, name) == 0 || is_wwid(record->stored.wwid, name) ||
 	       (*name && (strcmp(record->stored.alias, name) == 0 ||
+			  (*record->stored.dm_wwid && strcmp(map_shown_wwid(record, shown), name) == 0) ||
 			  strcmp(record->stored.original_wwid, name) == 0));
 }
 
@@ -133,7 +145,7 @@ struct map_record *map_record_find_by_name(const struct manager *manager, const 
 
 bool map_record_is_system(const struct manager *manager, const struct map_record *record)
 {
-	return system_maps_have(manager->setup.system_maps, record->stored.wwid);
+	return system_maps_have(manager->setup.system_maps, map_dm_wwid(record));
 }
 
 struct store_map_target *map_record_target(const struct map_record *record, const char *name)
@@ -210,6 +222,8 @@ struct map_record *map_record_new(const struct path *path, const struct config_m
 	    map_choose_wwid(manager, path, &record->stored, fault) < 0)
 		return NULL;
 	map_record_add_target(record, path->nexus);
+	strcpy(record->stored.dm_wwid, boot_maps_find_dm_wwid(manager, record->stored.wwid));
+	map_record_adopt(record, path);
 	map_record_link_config(manager, record);
 	map_name_choose(path, record, config);
 	list_init(&record->removed);

@@ -54,6 +54,8 @@ void boot_maps_update(const struct map *map);
 void boot_maps_remove(struct manager *manager, const char *wwid);
 /** Returns the map name for @wwid: "" if it has none yet, NULL if the WWID is not in the list. */
 const char *boot_maps_find_name(const struct manager *manager, const char *wwid);
+/** Returns the ->dm_wwid that the list has for this WWID, or "". */
+const char *boot_maps_find_dm_wwid(const struct manager *manager, const char *wwid);
 /**
  * Returns whether this is the early-boot instance, and it must leave the LUN to the main daemon.
  */
@@ -134,6 +136,8 @@ void map_record_register(struct manager *manager, struct map_record *record);
 void map_record_unregister(struct manager *manager, struct map_record *record);
 void map_record_free(struct map_record *record);
 struct map_record *map_record_find(struct manager *manager, const char *wwid);
+/** Like map_record_find(), but also accepts the result of map_dm_wwid(). */
+struct map_record *map_record_find_any(struct manager *manager, const char *wwid);
 /** Returns whether @name is the record's name, alias, WWID or /dev/mapper path. */
 bool map_record_matches_name(const struct map_record *record, const char *name);
 /** Like map_find(), but also finds the record of an absent map. */

@@ -203,7 +203,7 @@ static const struct barrier_events barrier_events = {
 static enum dsm_barrier_method method_of(const struct write_drain *drain,
 					 const struct write_drain_lun *entry)
 {
-	const struct map_record *record = map_record_find(drain->manager, entry->wwid);
+	const struct map_record *record = map_record_find_any(drain->manager, entry->wwid);
 
 	if (entry->method == DSM_BARRIER_UNKNOWN && record && record->map)
 		return map_barrier_method(record->map);

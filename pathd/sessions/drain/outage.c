@@ -45,7 +45,7 @@ struct map *drain_map(const struct write_drain *drain, const struct write_drain_
 
 	if (!entry->wwid[0])
 		return drain->crash_recovery ? map_at_lun(drain, entry) : NULL;
-	record = map_record_find(drain->manager, entry->wwid);
+	record = map_record_find_any(drain->manager, entry->wwid);
 	return record ? record->map : NULL;
 }
 
@@ -220,7 +220,7 @@ static const struct write_drain_lun *undrained_lun(const struct write_drain *dra
 {
 	for (size_t i = 0; i < drain->count; i++)
 		if (!write_drain_lun_is_finished(&drain->luns[i]) &&
-		    strcmp(drain->luns[i].wwid, map->record->stored.wwid) == 0)
+		    strcmp(drain->luns[i].wwid, map_dm_wwid(map->record)) == 0)
 			return &drain->luns[i];
 	return NULL;
 }

@@ -346,7 +346,7 @@ static void add_unconfirmed_lun(const struct write_drain *drain,
 		return;
 	}
 	map = drain_map(drain, entry);
-	record = map ? map->record : map_record_find(drain->manager, entry->wwid);
+	record = map ? map->record : map_record_find_any(drain->manager, entry->wwid);
 	if (record)
 		add_unconfirmed_map(drain->manager, record, &resend, maps);
 }
@@ -577,7 +577,7 @@ static void add_unacked_lun(struct write_drain *drain, uint64_t lun)
 	if (path)
 		entry->method = path_barrier_method(path);
 	if (path && path->map)
-		strcpy(entry->wwid, path->map->record->stored.wwid);
+		strcpy(entry->wwid, map_dm_wwid(path->map->record));
 	else if (host)
 		host->lun_map_wwid(manager->plane, drain->session_id, lun, entry->wwid);
 }

@@ -61,7 +61,7 @@ static size_t append_sessions(char reason[REASON_SIZE], const struct manager *ma
 static void add_map_if_affected(void *owner, const char *name, const char *wwid)
 {
 	const struct gap *gap = owner;
-	const struct map_record *stored = map_record_find(gap->manager, wwid);
+	const struct map_record *stored = map_record_find_any(gap->manager, wwid);
 	const struct nexus *nexus;
 	size_t paths = 0, down = 0;
 

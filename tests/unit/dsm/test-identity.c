@@ -297,6 +297,32 @@ static void luns_that_differ_in_punctuation_are_different(void **state)
 	assert_string_equal(a.wwid, "8x:1_L_0x1");
 }
 
+static void wwids_of_other_programs_are_recognized(void **state)
+{
+	static const struct {
+		const char *wwid;
+		bool derived;
+	} wwids[] = {
+		{ "8x:1_L_0x1", true },
+		{ "8iqn.x:1,L,0x1", true },
+		{ "8iqn.x:1_L_0x1", true },
+		{ "SACME_Super_Disk_71", true },
+		{ "71", true },
+		{ "8iqn.x:1,L,0x2", false },
+		{ "8iqn.x:1,L,0x", false },
+		{ "8iqn.x:1,L,0x11", false },
+		{ "1iqn.x:1,L,0x1", false },
+		{ "SACME_Super_Disk_", false },
+		{ "", false },
+	};
+	struct dsm_identity identity;
+
+	decode(&(struct page){ PAGE(NAME("iqn.x:1,L,0x1\0\0\0", "\x10")) }, "71", &identity);
+	for (size_t i = 0; i < ARRAY_SIZE(wwids); i++)
+		assert_int_equal(dsm_wwid_is_derived(wwids[i].wwid, &identity, "ACME", "Super Disk"),
+				 wwids[i].derived);
+}
+
 struct pair {
 	const char *name;
 	struct page a, b;
@@ -684,7 +710,7 @@ static void identifiers_from_a_volume_name_are_not_unique(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(pairs) + 8] = { 0 };
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + ARRAY_SIZE(pairs) + 9] = { 0 };
 	size_t count = 0;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
@@ -706,5 +732,6 @@ int main(void)
 		(struct CMUnitTest)cmocka_unit_test(luns_that_differ_in_punctuation_are_different);
 	tests[count++] =
 		(struct CMUnitTest)cmocka_unit_test(identifiers_from_a_volume_name_are_not_unique);
+	tests[count++] = (struct CMUnitTest)cmocka_unit_test(wwids_of_other_programs_are_recognized);
 	return cmocka_run_group_tests_name("dsm identity", tests, NULL, NULL);
 }

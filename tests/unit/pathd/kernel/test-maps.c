@@ -315,7 +315,13 @@ static atomic_uint lvm_minor;
 
 size_t holder_count(dev_t device)
 {
-	return 1 + (minor(device) == lvm_minor);
+	size_t count = minor(device) == lvm_minor;
+
+	pthread_mutex_lock(&kernel.lock);
+	count += (kernel.table && dm_table_find(kernel.table, device)) +
+		 (minor(device) == kernel.mapped);
+	pthread_mutex_unlock(&kernel.lock);
+	return count;
 }
 
 bool holder_find(dev_t device, struct disk_uses *uses, char *text, size_t size)
@@ -490,6 +496,13 @@ static bool session_is_idle(void *owner, uint32_t session_id)
 	return session_id != busy_session;
 }
 
+static unsigned int mapped_disks;
+
+static void on_disk_mapped(void *owner, dev_t device)
+{
+	mapped_disks++;
+}
+
 static const struct dm_maps_events events = {
 	.session_is_idle = session_is_idle,
 	.path_failed = on_path_failed,
@@ -497,6 +510,7 @@ static const struct dm_maps_events events = {
 	.loaded = on_loaded,
 	.load_failed = on_fault,
 	.remove_failed = on_fault,
+	.disk_mapped = on_disk_mapped,
 	.removed = on_removed,
 };
 

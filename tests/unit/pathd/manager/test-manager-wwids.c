@@ -16,11 +16,6 @@
 #define COMMA "1ACME_a,b"
 #define REDUCED "1ACME_a_b"
 
-/* Gives the records the WWIDs that they have after 0.2.0 has upgraded an older database. */
-#define AS_BEFORE_UPGRADE           \
-	"PRAGMA foreign_keys = ON;" \
-	"UPDATE maps SET wwid = original_wwid, original_wwid = '' WHERE original_wwid != '';"
-
 static void present(struct fixture *fixture, unsigned int lun, const char *t10)
 {
 	fixture->luns[lun] =
@@ -178,86 +173,36 @@ static void optional_lun_may_have_either_wwid(void **state)
 	assert_true(map_record_is_optional(fixture->manager, record_at(fixture, 0)));
 }
 
-/* ---- the upgrade ---- */
+/* ---- pre-existing maps ---- */
 
-static void stored_map_keeps_name_settings_and_fences(void **state)
+#define ESCAPED "1ACME_a\\x2fb" /* SLASH in the UUID of a map that multipath has created */
+
+static void check_foreign_uuid_is_kept(struct fixture *fixture, const char *sql)
 {
-	struct fixture *fixture = *state;
-	const struct map_record *record;
-
 	log_in(fixture, ALPHA, 0, &persistent);
-	restart(fixture, AS_BEFORE_UPGRADE
-		"UPDATE maps SET name = 'old', alias = 'alias';"
-		"INSERT INTO bindings VALUES ('" SLASH "');"
-		"INSERT INTO luns VALUES ('" ALPHA "', 0, '" SLASH "', 1);"
-		"INSERT INTO paths VALUES ('" SLASH "', 'iqn.x', 'host', 1, NULL, 0, 0, 7);"
-		"INSERT INTO reservations VALUES ('" SLASH "', 0, x'0000000000000005', zeroblob(8),"
-		"	0, 0, 0, '', 0, 0, zeroblob(8), 0, zeroblob(128), 1, 1, zeroblob(8));"
-		"INSERT INTO fences VALUES ('" SLASH
-		"', x'0000000000000002', 0, '', 1, 2, 1, 1, '',"
-		"	zeroblob(392), zeroblob(392))");
-	for (int start = 0; start < 2; start++) {
-		record = record_at(fixture, 0);
+	strcpy(kernel_map(fixture, REDUCED)->name, "theirs");
+	strcpy(kernel_map(fixture, REDUCED)->identity, ESCAPED);
+	restart(fixture, sql);
+	for (int boot = 0; boot < 2; boot++) {
+		const struct map_record *record = record_at(fixture, 0);
+
 		assert_string_equal(record->stored.wwid, REDUCED);
-		assert_string_equal(record->stored.name, "old");
-		assert_string_equal(record->stored.alias, "alias");
-		assert_true(record->required);
-		assert_int_equal(record->paths[0].weight, 7);
-		assert_int_equal(record->reservation.key, 5);
-		assert_non_null(map_record_fence(record, 2));
-		assert_non_null(lun_record_find(fixture->manager, ALPHA, 0));
-		assert_ptr_equal(map_record_find_by_name(fixture->manager, SLASH), record);
+		assert_int_equal(kernel_map(fixture, ESCAPED)->id, record->map->id);
+		assert_string_equal(kernel_map(fixture, ESCAPED)->name, "theirs");
+		assert_null(kernel_map(fixture, REDUCED));
+		memset(fixture->maps, 0, sizeof(fixture->maps)); /* a reboot */
 		restart(fixture, "");
 	}
 }
 
-static void stored_maps_that_differ_in_punctuation_stay_apart(void **state)
+static void foreign_map_of_a_known_lun_keeps_name_and_uuid(void **state)
 {
-	struct fixture *fixture = *state;
-
-	present(fixture, 1, "ACME    a,b");
-	log_in(fixture, ALPHA, 0, &persistent);
-	present(fixture, 0, "ACME    a,b");
-	present(fixture, 1, "ACME    a/b");
-	restart(fixture,
-		AS_BEFORE_UPGRADE "UPDATE maps SET name = 'slash' WHERE wwid = '" SLASH "';"
-				  "UPDATE maps SET name = 'comma' WHERE wwid = '" COMMA "'");
-	assert_string_equal(record_at(fixture, 0)->stored.name, "comma");
-	assert_string_equal(record_at(fixture, 1)->stored.name, "slash");
-	assert_memory_equal(record_at(fixture, 0)->stored.wwid, REDUCED "-", strlen(REDUCED "-"));
+	check_foreign_uuid_is_kept(*state, "");
 }
 
-static void check_old_uuid_is_adopted(struct fixture *fixture, const char *sql)
+static void foreign_map_of_a_new_lun_keeps_name_and_uuid(void **state)
 {
-	char name[PLANE_NAME_MAX];
-
-	log_in(fixture, ALPHA, 0, &persistent);
-	strcpy(name, record_at(fixture, 0)->stored.name);
-	strcpy(kernel_map(fixture, REDUCED)->identity, SLASH);
-	restart(fixture, sql);
-	assert_string_equal(record_at(fixture, 0)->stored.name, name);
-	assert_int_equal(kernel_map(fixture, SLASH)->id, record_at(fixture, 0)->map->id);
-	assert_null(kernel_map(fixture, REDUCED));
-
-	memset(fixture->maps, 0, sizeof(fixture->maps)); /* a reboot */
-	restart(fixture, "");
-	assert_string_equal(kernel_map(fixture, REDUCED)->name, name);
-	assert_null(kernel_map(fixture, SLASH));
-}
-
-static void kernel_map_keeps_its_wwid_until_a_reboot(void **state)
-{
-	check_old_uuid_is_adopted(*state, AS_BEFORE_UPGRADE);
-}
-
-static void map_of_an_old_initramfs_is_adopted(void **state)
-{
-	check_old_uuid_is_adopted(*state, "");
-}
-
-static void kernel_map_without_a_record_is_adopted(void **state)
-{
-	check_old_uuid_is_adopted(*state, "PRAGMA foreign_keys = ON; DELETE FROM maps");
+	check_foreign_uuid_is_kept(*state, "PRAGMA foreign_keys = ON; DELETE FROM maps");
 }
 
 /* The early-boot instance has probed the two LUNs in another order than the first daemon. */
@@ -310,11 +255,8 @@ int main(void)
 		ENGINE(claim_pattern_may_describe_either_wwid),
 		ENGINE(arbiter_may_have_either_wwid_unless_it_is_ambiguous),
 		ENGINE(optional_lun_may_have_either_wwid),
-		ENGINE(stored_map_keeps_name_settings_and_fences),
-		ENGINE(stored_maps_that_differ_in_punctuation_stay_apart),
-		KERNEL(kernel_map_keeps_its_wwid_until_a_reboot),
-		KERNEL(map_of_an_old_initramfs_is_adopted),
-		KERNEL(kernel_map_without_a_record_is_adopted),
+		KERNEL(foreign_map_of_a_known_lun_keeps_name_and_uuid),
+		KERNEL(foreign_map_of_a_new_lun_keeps_name_and_uuid),
 		KERNEL(kernel_maps_with_swapped_wwids_keep_their_disks),
 	};
 
