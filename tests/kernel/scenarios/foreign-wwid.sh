@@ -55,6 +55,8 @@ scripted attention 0 3f 0e
 ctl rescan --all >&2
 intact check "the map loses both paths" wait_until 30 has_active mpatha 0
 check "the other volume gets its own map" wait_until 30 eval 'find_map 2 && [ "$map" != mpatha ]'
+settle
+check "the udev rules of multipath-tools do not fail its paths" eval '! dmesg | grep "$(dmsetup info -c --noheadings -o devno "$map"): Failing"'
 present 0
 scripted attention 0 3f 0e
 ctl rescan --all >&2
