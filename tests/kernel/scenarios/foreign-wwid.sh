@@ -75,6 +75,8 @@ check "the other volume gets its own map after the last close" wait_until 60 eva
 # ---- multipath replaces a map that pathd has created ----
 
 ctl policy set "$map" failover >&2
+# multipath takes the WWID from udev, which takes it from the kernel's copy of the page.
+for disk in $(disks_of); do echo 1 >"/sys/block/$disk/device/rescan" && udevadm trigger --action=change "/sys/block/$disk"; done
 settle
 multipath -F >&2
 multipath >&2

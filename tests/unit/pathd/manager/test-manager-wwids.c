@@ -96,7 +96,7 @@ static void two_arrays_with_the_same_punctuation_keep_their_own_maps(void **stat
 	beta = search(fixture, BETA);
 	assert_int_equal(beta.maps, 2);
 	fixture->portals[0].behavior = FIXTURE_REFUSES;
-	restart(fixture, AS_BEFORE_UPGRADE);
+	restart(fixture, "");
 	assert_string_equal(search(fixture, BETA).map, beta.map);
 	assert_string_equal(search(fixture, BETA).identity, beta.identity);
 }
