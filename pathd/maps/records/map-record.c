@@ -126,9 +126,10 @@ bool map_record_matches_name(const struct map_record *record, const char *name)
 	if (strncmp(name, directory, strlen(directory)) == 0)
 		return strcmp(record->stored.name, name + strlen(directory)) == 0;
 	return strcmp(record->stored.name, name) == 0 || is_wwid(record->stored.wwid, name) ||
-	       (*name && (strcmp(record->stored.alias, name) == 0 ||
-			  (*record->stored.dm_wwid && strcmp(map_shown_wwid(record, shown), name) == 0) ||
-			  strcmp(record->stored.original_wwid, name) == 0));
+	       (*name &&
+		(strcmp(record->stored.alias, name) == 0 ||
+		 (*record->stored.dm_wwid && strcmp(map_shown_wwid(record, shown), name) == 0) ||
+		 strcmp(record->stored.original_wwid, name) == 0));
 }
 
 struct map_record *map_record_find_by_name(const struct manager *manager, const char *name)

@@ -319,7 +319,8 @@ static void wwids_of_other_programs_are_recognized(void **state)
 
 	decode(&(struct page){ PAGE(NAME("iqn.x:1,L,0x1\0\0\0", "\x10")) }, "71", &identity);
 	for (size_t i = 0; i < ARRAY_SIZE(wwids); i++)
-		assert_int_equal(dsm_wwid_is_derived(wwids[i].wwid, &identity, "ACME", "Super Disk"),
+		assert_int_equal(dsm_wwid_is_derived(wwids[i].wwid, &identity, "ACME",
+						     "Super Disk"),
 				 wwids[i].derived);
 }
 
@@ -732,6 +733,7 @@ int main(void)
 		(struct CMUnitTest)cmocka_unit_test(luns_that_differ_in_punctuation_are_different);
 	tests[count++] =
 		(struct CMUnitTest)cmocka_unit_test(identifiers_from_a_volume_name_are_not_unique);
-	tests[count++] = (struct CMUnitTest)cmocka_unit_test(wwids_of_other_programs_are_recognized);
+	tests[count++] =
+		(struct CMUnitTest)cmocka_unit_test(wwids_of_other_programs_are_recognized);
 	return cmocka_run_group_tests_name("dsm identity", tests, NULL, NULL);
 }

@@ -249,6 +249,7 @@ int dm_read(const char *uuid, struct device *out, struct dm_table **table, struc
 	if (kernel.table && (kernel.any_uuid || strcmp(uuid, kernel.uuid) == 0)) {
 		out->exists = true;
 		snprintf(out->name, sizeof(out->name), "%s", kernel.name);
+		snprintf(out->uuid, sizeof(out->uuid), "%s", uuid);
 		*table = copy_table(kernel.table);
 		(*table)->read_only |= kernel.set_read_only;
 		out->read_only = (*table)->read_only;
@@ -496,11 +497,9 @@ static bool session_is_idle(void *owner, uint32_t session_id)
 	return session_id != busy_session;
 }
 
-static unsigned int mapped_disks;
-
 static void on_disk_mapped(void *owner, dev_t device)
 {
-	mapped_disks++;
+	fail_msg("the data plane took its own map for that of another program");
 }
 
 static const struct dm_maps_events events = {

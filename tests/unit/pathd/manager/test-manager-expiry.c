@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include <cmocka.h>
+#include <sqlite3.h>
 
 #include "manager-fixture-arrays.h"
 #include "maps/records/expiry.h"
@@ -95,6 +96,8 @@ static void upgrade_from_version_16_keeps_names_and_session_numbers(void **state
 {
 	struct fixture *fixture = *state;
 
+	if (sqlite3_libversion_number() < 3035000)
+		skip(); /* the test needs DROP COLUMN; pathd does not */
 	log_in(fixture, BETA, 0, NULL);
 	fixture->luns[0].naa++;
 	log_in(fixture, ALPHA, 1, NULL);
@@ -106,6 +109,7 @@ static void upgrade_from_version_16_keeps_names_and_session_numbers(void **state
 					 "ALTER TABLE node RENAME uses_reservations TO unused2;"
 					 "ALTER TABLE node RENAME arbiter TO unused3;"
 					 "ALTER TABLE node RENAME nodes TO unused4;"
+					 "ALTER TABLE maps DROP COLUMN dm_wwid;"
 					 "DROP TABLE required_disks;"
 					 "DELETE FROM session_numbers; PRAGMA user_version = 16");
 	COMMAND(fixture, manager_map_purge, "mpath7", false);
