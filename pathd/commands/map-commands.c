@@ -229,7 +229,7 @@ int manager_map_rename(struct manager *manager, const char *map, const char *nam
 		       const struct manager_reply *reply, struct fault *fault)
 {
 	const struct map *named = map_find(manager, map) ? NULL : map_find(manager, name);
-	char old[OLD_NAME_SIZE];
+	char old[OLD_NAME_SIZE], device[32];
 	struct map *found;
 
 	/*
@@ -247,7 +247,7 @@ int manager_map_rename(struct manager *manager, const char *map, const char *nam
 	if (map_record_may_name(found->record, name, fault) < 0)
 		return -EPERM;
 	if (manager->setup.plane_ops->host && !map_find(manager, name) &&
-	    system_has_dm_device(name))
+	    system_has_dm_device(name, map_device(found, device)))
 		return fault_set(fault, -EEXIST,
 				 "cannot rename map %s: another device-mapper device is called %s; "
 				 "see `dmsetup ls`",

@@ -132,11 +132,13 @@ void system_maps_add_swap(const char *root, struct system_maps *maps)
 	}
 }
 
-bool system_has_dm_device(const char *name)
+bool system_has_dm_device(const char *name, const char *except)
 {
 	glob_t files = { 0 };
 	bool found = false;
+	char ignored[64];
 
+	snprintf(ignored, sizeof(ignored), "/sys/block/%s/dm/name", except);
 	glob("/sys/block/dm-*/dm/name", GLOB_NOSORT, NULL, &files);
 	for (size_t i = 0; i < files.gl_pathc && !found; i++) {
 		FILE *file = open_file("%s", files.gl_pathv[i]);
@@ -146,7 +148,7 @@ bool system_has_dm_device(const char *name)
 			continue;
 		if (fgets(line, sizeof(line), file))
 			line[strcspn(line, "\n")] = '\0';
-		found = strcmp(line, name) == 0;
+		found = strcmp(line, name) == 0 && strcmp(files.gl_pathv[i], ignored) != 0;
 		fclose(file);
 	}
 	globfree(&files);

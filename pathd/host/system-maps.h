@@ -35,5 +35,6 @@ bool system_maps_have(const struct system_maps *maps, const char *wwid);
 /**
  * system_has_dm_device - return whether any device-mapper device, such as a logical volume, is
  * called @name. Reads only sysfs, and does not wait for storage.
+ * @except: a device to ignore, such as "dm-3"; "" for none
  */
-bool system_has_dm_device(const char *name);
+bool system_has_dm_device(const char *name, const char *except);

@@ -55,6 +55,9 @@ for k in 1 2; do
 	check "path $k returns" wait_until 30 has_active mpatha 2
 done
 stop_traffic "no I/O error, and all data is verified"
+multipath -q -r >&2
+settle
+check "the map queues after multipath -q -r" is_managed mpatha
 
 # ---- races ----
 
@@ -71,8 +74,13 @@ kill -CONT "$pathd_pid"
 check "pathd manages an open map whose creation it has missed" wait_until 20 eval 'dmsetup table unnoticed | grep queue_if_no_path'
 check "the status reports the different name" wait_until 60 has_problem map-load-failed
 equals "the open map keeps its name" "$(names)" unnoticed
+check "pathctl map rename accepts that name" ctl map rename mpatha unnoticed
+check "the map is then healthy" wait_until 20 is_healthy unnoticed
+dmsetup rename unnoticed other
+check "the status reports the next rename" wait_until 60 has_problem map-load-failed
 exec {user}<&-
-check "pathd restores its name after the last close" wait_until 30 is_healthy mpatha
+check "pathd restores its name after the last close" wait_until 30 is_healthy unnoticed
+ctl map rename unnoticed mpatha >&2
 
 end_pathd
 settle
