@@ -58,15 +58,6 @@ void map_refuse_path(struct path *path, const char *why, const char *hint);
 void map_evict_path(struct path *path);
 
 /* map-adopt.c */
-/** Returns whether a pre-existing map holds the path's disk, and gets the WWID in its UUID. */
-bool path_is_in_kernel_map(const struct path *path, char wwid[PLANE_NAME_MAX]);
-/** Returns whether a pre-existing map has any WWID that was derived from the LUN's identifiers. */
-bool path_wwid_is_preexisting(const struct path *path);
-/**
- * Returns whether the pre-existing map that holds the path's disk is the device of @record. Changes
- * ->dm_wwid accordingly, in memory only.
- */
-bool map_record_adopt(struct map_record *record, const struct path *path);
 /** If @map has no device, makes it adopt the pre-existing map on its disks, with its name and UUID. */
 void map_adopt_device(struct map *map);
 
@@ -107,6 +98,15 @@ void nexus_place_skipped(struct nexus *nexus);
 void nexus_clear_duplicates(struct nexus *nexus);
 
 /* map-array.c */
+/** Returns whether a pre-existing map holds the path's disk, and gets the WWID in its UUID. */
+bool path_is_in_kernel_map(const struct path *path, char wwid[PLANE_NAME_MAX]);
+/** Returns whether a pre-existing map has any WWID that was derived from the LUN's identifiers. */
+bool path_wwid_is_preexisting(const struct path *path);
+/**
+ * Returns whether the pre-existing map that holds the path's disk is the device of @record. Changes
+ * ->dm_wwid accordingly, in memory only.
+ */
+bool map_record_adopt(struct map_record *record, const struct path *path);
 /** Returns the map's WWID with the target's punctuation, and with its suffix if it has one. */
 const char *map_record_original_wwid(const struct map_record *record);
 /**
