@@ -74,7 +74,7 @@ fault refuse off "$k"
 check "the path returns with its key" wait_until 30 is_recovered
 
 end_pathd
-start_a "[map]" "fast-io-fail-tmo = 120"
+start_a "[map]" "fast-io-fail-tmo = 120s"
 check "the next daemon sets a timeout that outlasts a reconnect" wait_until 30 eval 'is_recovered && timeouts_are 120'
 check "the target runs another slow write" begin_slow_write other
 check "iscsid reconnects its session" reconnect "$k"
