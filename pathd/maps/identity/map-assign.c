@@ -426,9 +426,7 @@ static bool had_map(struct path *path)
 	const char *wwid = path->dsm.lun.identity.wwid;
 
 	return map_record_for(manager, path) || boot_maps_find_name(manager, wwid) ||
-	       (path_wwid_is_preexisting(path) &&
-		(path->dsm.lun.identity.worldwide ||
-		 path_is_in_kernel_map(path, (char[PLANE_NAME_MAX]){ 0 })));
+	       (path->dsm.lun.identity.worldwide && path_wwid_is_preexisting(path));
 }
 
 /* @another: receives the result of find_second_path(), if that is called */
