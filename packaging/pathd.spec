@@ -246,7 +246,9 @@ fi
 %{_sbindir}/pathd
 %{_sbindir}/pathd-metrics
 %{_sysusersdir}/pathd.conf
+%{_udevrulesdir}/11-dm-claim-pathd.rules
 %{_udevrulesdir}/11-dm-pathd.rules
+%{_udevrulesdir}/56-dm-claim-pathd.rules
 %{_udevrulesdir}/56-dm-pathd.rules
 %{_udevrulesdir}/59-pathd.rules
 %{_udevrulesdir}/99-z-pathd.rules

@@ -30,6 +30,8 @@ expect "the module of dracut" '*/dracut/modules.d/90pathd/module-setup.sh'
 expect "what changes over" '*/libexec/pathd-changeover'
 expect "the rules for paths" '*/udev/rules.d/59-pathd.rules'
 expect "the rules for maps" '*/udev/rules.d/56-dm-pathd.rules'
+expect "the rule that skips those of multipath-tools" '*/udev/rules.d/56-dm-claim-pathd.rules'
+expect "that rule, where device-mapper's come sooner" '*/udev/rules.d/11-dm-claim-pathd.rules'
 expect "the rules for maps, where device-mapper's come sooner" '*/udev/rules.d/11-dm-pathd.rules'
 expect "the unit's other rights" '*/pathd/engine.conf'
 expect "the group" '*/sysusers.d/pathd.conf'
@@ -124,7 +126,7 @@ else
 fi
 
 rules=$(find "$root" -name '*-pathd.rules')
-if [ -n "$rules" ] && [ "$(echo "$rules" | xargs grep -l '^# pathd [0-9][0-9.]*$' | wc -l)" -eq 4 ]; then
+if [ -n "$rules" ] && [ "$(echo "$rules" | xargs grep -l '^# pathd [0-9][0-9.]*$' | wc -l)" -eq 6 ]; then
 	echo "ok the rules say of which version they are"
 else
 	echo "not ok the rules say of which version they are: see $rules"

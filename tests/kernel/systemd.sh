@@ -20,7 +20,7 @@ make_machine() {
 	install "$PATHD_SOURCE/tools/shutdown/pathd-shutdown" /usr/libexec/
 	cp "$build"/pathd{,-early,-modules,-shutdown,-volumes}.service /etc/systemd/system/
 	cp "$build/engine.conf" /usr/share/pathd/
-	for name in 11-dm-pathd 56-dm-pathd 59-pathd 99-z-pathd; do
+	for name in {11,56}-dm-{claim-,}pathd 59-pathd 99-z-pathd; do
 		cp "$build/$name.rules" /etc/udev/rules.d/
 	done
 	ln -s /dev/null /etc/udev/rules.d/60-multipath.rules

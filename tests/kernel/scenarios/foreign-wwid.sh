@@ -49,6 +49,7 @@ check "the map has the same name and UUID after the reboot" wait_until 20 is_onl
 
 # ---- another volume gets the LUN number ----
 
+check "the udev rules of multipath-tools for maps are enabled" test -e /lib/udev/rules.d/56-dm-mpath.rules -a ! -e /etc/udev/rules.d/56-dm-mpath.rules
 exec {user}</dev/mapper/mpatha
 present 1
 scripted attention 0 3f 0e
@@ -57,6 +58,7 @@ intact check "the map loses both paths" wait_until 30 has_active mpatha 0
 check "the other volume gets its own map" wait_until 30 eval 'find_map 2 && [ "$map" != mpatha ]'
 settle
 check "the udev rules of multipath-tools do not fail its paths" eval '! dmesg | grep "$(dmsetup info -c --noheadings -o devno "$map"): Failing"'
+check "later rules get the map's UUID" eval 'udevadm info "/dev/mapper/$map" | grep DM_UUID=mpath-'
 present 0
 scripted attention 0 3f 0e
 ctl rescan --all >&2
