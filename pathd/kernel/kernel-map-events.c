@@ -114,6 +114,25 @@ void kernel_maps_fail_lun(struct plane *plane, uint32_t session_id, uint64_t lun
 	report_path_failed(plane, path->map->map_id, path);
 }
 
+/*
+ * The kernel fails the paths of iscsid's session itself, after recovery_tmo. Reread the tables before
+ * that, because another program may have sent fail_if_no_path, which raises no event.
+ */
+void kernel_on_foreign_error(void *owner, uint32_t host)
+{
+	struct plane *plane = owner;
+	struct dm_map *map, *after;
+
+	list_for_each_safe(map, after, &plane->kernel_maps->all, node)
+		for (size_t i = 0; i < map->path_count; i++) {
+			const struct kernel_session *session =
+				kernel_session_find(plane, map->paths[i].path.session_id);
+
+			if (session && session->has_remote_port && session->port.host == host)
+				dm_maps_find(plane->kernel_maps, map->uuid);
+		}
+}
+
 /* ---- device-mapper events ---- */
 
 /* Ignores the event if pathd has already failed the path itself. */

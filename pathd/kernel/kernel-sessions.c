@@ -249,6 +249,7 @@ const struct netlink_sessions_events kernel_sessions_events = {
 	.busy = on_busy,
 	.unit_attention = on_unit_attention,
 	.foreign_login = kernel_on_foreign_login,
+	.foreign_error = kernel_on_foreign_error,
 	.usage = kernel_session_usage,
 };
 

@@ -65,6 +65,8 @@ struct netlink_sessions_events {
 			       uint8_t ascq);
 	/** Optional. iscsid is completing a login of the kernel session @sid. */
 	void (*foreign_login)(void *owner, uint32_t host, uint32_t sid);
+	/** Optional. A connection that pathd does not manage has failed on this SCSI host. */
+	void (*foreign_error)(void *owner, uint32_t host);
 	/** Describe the I/O of a session that has made no progress since @since_ms. */
 	struct iscsi_liveness_usage (*usage)(void *owner, uint32_t session_id, uint64_t since_ms);
 };

@@ -117,11 +117,16 @@ static void on_error(struct netlink_session *session, uint32_t number)
 	netlink_session_lost(session, error->reason, &fault);
 }
 
-static void remember_early_error(struct netlink_sessions *all, const struct netlink_event *event)
+/* The session belongs to iscsid, or pathd has not learned its number yet. */
+static void on_unknown_error(struct netlink_sessions *all, const struct netlink_event *event)
 {
+	uint32_t host;
+
 	all->early_errors[all->early_error_next] = (struct netlink_early_error){ event->sid,
 										 event->error };
 	all->early_error_next = (all->early_error_next + 1) % NETLINK_EARLY_ERRORS_MAX;
+	if (all->events->foreign_error && sysfs_find_host(event->sid, &host))
+		all->events->foreign_error(all->owner, host);
 }
 
 /* iscsid logs in through the kernel, which sends each response to all listeners. */
@@ -142,7 +147,7 @@ static void on_event(struct netlink_sessions *all, const struct netlink_event *e
 
 	if (!session) {
 		if (event->kind == NETLINK_EVENT_ERROR)
-			remember_early_error(all, event);
+			on_unknown_error(all, event);
 		else if (event->kind == NETLINK_EVENT_PDU)
 			on_foreign_pdu(all, event);
 		return;

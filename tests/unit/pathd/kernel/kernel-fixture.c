@@ -716,6 +716,10 @@ void dm_map_refresh_users(struct dm_map *map)
 	the_fixture->checked_others = map->other_count;
 }
 
+void dm_maps_find(struct dm_maps *maps, const char *uuid)
+{
+}
+
 void dm_maps_read_counters(struct dm_maps *maps, uint32_t map_id)
 {
 }
