@@ -53,6 +53,7 @@ struct manager_setup {
 	const char *boot_maps_file; /* file that lists the boot maps; NULL: none */
 	const char *history_file;   /* must outlive ->pool; NULL: no incidents are recorded */
 	const char *wwids_file;     /* see pathd/wwids-file.h; NULL: none */
+	const char *bindings_file;  /* of multipath-tools; must outlive ->pool; NULL: none */
 	const char *sysfs_root;     /* see host/adapter-flash.h; NULL: no flash */
 	const struct system_maps *system_maps; /* maps that the OS runs on; NULL: none */
 	/* early-boot instance; runs until the daemon with the stored state takes over */

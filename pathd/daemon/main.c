@@ -440,6 +440,7 @@ static int daemon_start(struct daemon *daemon, struct fault *fault)
 		.initiator_name_file = HOST_NAME_FILE,
 		.sysfs_root = "",
 		.wwids_file = WWIDS_FILE_DIR "/" WWIDS_FILE_NAME,
+		.bindings_file = BINDINGS_FILE,
 		.boot_maps_file = options_boot_maps_file(&daemon->options, daemon->boot_maps_file),
 		.history_file = history_file(daemon),
 		.system_maps = &daemon->system_maps,
