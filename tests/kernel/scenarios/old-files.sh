@@ -78,7 +78,15 @@ warns "it also warns about a pattern" "blacklist: wwid.*in use" multipath -r
 undo && block blacklist "wwid ^$(lio_wwid a3)" >>$conf
 check "a pattern for a closed map is applied" multipath -r
 equals "only that map is removed" "$(reported)$(name_of a3)$(name_of a1)" first
+undo && multipathd reconfigure >&2
+block blacklist 'devnode "^sd[a-z0-9]+"' >>$conf
+warns "a blacklist of all disks causes a warning while a map is open" "devnode.*unused LUNs" multipath -r
+equals "the closed maps are removed" "$(reported)$(name_of a3)$(name_of a2)$(name_of a1)" first
 exec {user}<&-
+multipathd reconfigure >&2
+equals "the next reconfigure removes the last map after its close" "$(reported)$(name_of a1)" ""
+undo && multipathd reconfigure >&2
+equals "the maps return without that blacklist" "$(reported)$(name_of a1) $(name_of a2)" "first second"
 undo && echo 'defaults }' >>$conf
 warns "a syntax error is a warning with its line" "defaults \}. \($conf:[0-9]+" multipath -r
 undo && ctl map set first --no-path queue && set_for_map a1 'no_path_retry 3'

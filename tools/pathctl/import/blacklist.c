@@ -83,6 +83,23 @@ static bool is_excepted(const struct conf *conf, const struct conf_entry *listed
 	return false;
 }
 
+#define DISK_NAMES 28 /* sda to sdz, sdaa and sdzz */
+
+/* Returns how many of the DISK_NAMES a devnode entry blacklists. */
+static size_t count_listed_names(const struct conf *conf, const struct conf_entry *entry)
+{
+	static const char *const long_names[] = { "sdaa", "sdzz" };
+	size_t listed = 0;
+
+	for (size_t i = 0; i < DISK_NAMES; i++) {
+		const char name[] = { 's', 'd', (char)('a' + i), '\0' };
+		const struct disk disk = { .name = i < 26 ? name : long_names[i - 26] };
+
+		listed += matches_disk(conf, entry, &disk) && !is_excepted(conf, entry, &disk);
+	}
+	return listed;
+}
+
 /* ---- existing LUNs ---- */
 
 static void exclude_wwid(struct plan *plan, const struct plan_item *item, const char *wwid)
@@ -137,14 +154,16 @@ static bool has_map(const char *maps, const char *disk, const char *wwid)
 	return disk_is_path(disk) || (wwid && machine_has_map(maps, wwid));
 }
 
-/* Only an entry that identifies the LUN removes its map, and only if the map is closed. */
-static bool may_remove_map(const struct plan *plan, const struct conf_entry *entry,
-			   const char *wwid)
+/* Only an entry that identifies the LUN or matches all disks removes a map, and only a closed one. */
+static bool may_remove_map(const struct plan *plan, const struct conf *conf,
+			   const struct conf_entry *entry, const char *wwid)
 {
 	cleanup(freep) char *word = plan_format(" %s ", wwid);
 
-	return plan->closed_maps && strstr(plan->closed_maps, word) &&
-	       !conf_is_one_of(entry->key, "devnode protocol");
+	if (!plan->closed_maps || !strstr(plan->closed_maps, word))
+		return false;
+	return strcmp(entry->key, "devnode") == 0 ? count_listed_names(conf, entry) == DISK_NAMES
+						  : strcmp(entry->key, "protocol") != 0;
 }
 
 /* Excludes the existing LUNs that match @entry. Returns whether there were any. */
@@ -164,7 +183,7 @@ static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
 		cleanup(freep) char *product = machine_inquiry(path, "model");
 		const struct disk disk = { strrchr(path, '/') + 1, wwid ?: "", vendor, product };
 
-		if ((has_map(maps, path, wwid) && !may_remove_map(plan, entry, disk.wwid)) ||
+		if ((has_map(maps, path, wwid) && !may_remove_map(plan, conf, entry, disk.wwid)) ||
 		    !matches_disk(conf, entry, &disk) || is_excepted(conf, entry, &disk) ||
 		    !would_be_mapped(path, identities, i))
 			continue;
@@ -257,7 +276,7 @@ static bool matches_a_path(const struct plan *plan, const struct conf *conf,
 		if (!matches_disk(conf, entry, &disk) || is_excepted(conf, entry, &disk))
 			continue;
 		found = can_select_disk(entry, path, wwid) && disk_is_path(path) &&
-			!may_remove_map(plan, entry, disk.wwid);
+			!may_remove_map(plan, conf, entry, disk.wwid);
 	}
 	globfree(&disks);
 	return found;
@@ -339,19 +358,15 @@ static void import_devnode(struct plan *plan, const struct conf *conf,
 			   const struct conf_entry *entry, const char *root,
 			   const struct plan_item *item)
 {
-	static const char *const long_names[] = { "sdaa", "sdzz" };
-	const size_t count = 26 + ARRAY_SIZE(long_names);
-	size_t listed = 0;
+	const size_t listed = count_listed_names(conf, entry);
+	const bool conflict = listed == DISK_NAMES && matches_a_path(plan, conf, entry, root);
 
-	for (size_t i = 0; i < count; i++) {
-		const char name[] = { 's', 'd', (char)('a' + i), '\0' };
-		const struct disk disk = { .name = i < 26 ? name : long_names[i - 26] };
-
-		listed += matches_disk(conf, entry, &disk) && !is_excepted(conf, entry, &disk);
-	}
-	if (listed == count && !matches_a_path(plan, conf, entry, root)) {
+	plan->waits_for_close |= conflict;
+	if (listed == DISK_NAMES && !conflict) {
 		plan_set(plan, "claim", "transports", "none", NULL);
 		plan_report_item(plan, PLAN_IMPORTED, item, "[claim] transports = none");
+		if (plan->closed_maps) /* that option takes effect only at a restart */
+			exclude_matching_luns(plan, conf, entry, root, NULL);
 	} else if (exclude_matching_luns(plan, conf, entry, root, item) || listed > 0) {
 		plan_report_item(plan, PLAN_NOT_IMPORTED, item,
 				 "pathd does not select disks by name; " ONLY_EXISTING);

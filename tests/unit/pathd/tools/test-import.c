@@ -1305,6 +1305,23 @@ static void reconversion_neither_renames_nor_removes_an_open_map(void **state)
 	assert_false(plan.waits_for_close);
 }
 
+static void blacklist_of_all_device_names_removes_only_closed_maps(void **state)
+{
+	static const char all[] = "blacklist {\ndevnode \"^sd[a-z0-9]+\"\n}\n";
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_disk(state);
+	put_file(*state, "sys/block/sdb/holders/dm-0/dm/uuid", "mpath-" WWID "\n");
+	reconvert(*state, "blacklist {\ndevnode ^sdb\n}\n", CLOSED_MAP, &plan);
+	assert_null(plan_get(&plan, "map " WWID, "use"));
+	reconvert(*state, all, OPEN_MAP, &plan);
+	assert_null(plan_get(&plan, "map " WWID, "use"));
+	assert_true(plan.waits_for_close);
+	reconvert(*state, all, CLOSED_MAP, &plan);
+	assert_true(plan_has(&plan, "map " WWID, "use", "no"));
+	assert_false(plan.waits_for_close);
+}
+
 static void commands_and_own_files_take_precedence_over_a_reconversion(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
@@ -1457,6 +1474,7 @@ int main(void)
 		TEST(dropped_sections_take_their_report_lines_along),
 		TEST(reconversion_skips_unknown_and_invalid_lines),
 		TEST(reconversion_neither_renames_nor_removes_an_open_map),
+		TEST(blacklist_of_all_device_names_removes_only_closed_maps),
 		TEST(commands_and_own_files_take_precedence_over_a_reconversion),
 		TEST(reconversion_keeps_the_settings_of_open_iscsi),
 		TEST(reconversion_keeps_the_timers_that_the_sessions_had),
