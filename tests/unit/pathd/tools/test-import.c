@@ -712,6 +712,20 @@ static void binding_is_imported_only_if_map_uses_it(void **state)
 	assert_has(*state, "mpatha", false);
 }
 
+static void import_does_not_rename_an_existing_map(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+
+	put_file(*state, "etc/multipath.conf",
+		 "multipaths {\nmultipath {\nwwid " WWID "\nalias new\n}\n}\n");
+	put_map(*state, "new\n");
+	assert_has(*state, "name = new\n", true);
+	put_map(*state, "old\n");
+	free(import(*state, &plan));
+	assert_null(plan_get(&plan, "map " WWID, "name"));
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "alias", "--edited");
+}
+
 static void aliases_and_bindings_become_map_names(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
@@ -1447,6 +1461,7 @@ int main(void)
 		TEST(open_iscsi_in_initramfs_is_reported),
 		TEST(mount_that_requires_a_masked_unit_is_reported),
 		TEST(binding_is_imported_only_if_map_uses_it),
+		TEST(import_does_not_rename_an_existing_map),
 		TEST(aliases_and_bindings_become_map_names),
 		TEST(blacklist_exceptions_keep_maps_enabled),
 		TEST(blacklist_rule_does_not_remove_an_existing_map),
