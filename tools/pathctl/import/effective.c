@@ -102,15 +102,18 @@ static void locate(struct plan *plan, struct conf *conf, size_t dumped, bool run
 	else if (other && strcmp(line->key, "features") == 0 &&
 		 strstr(line->value, "queue_if_no_path"))
 		plan_report_item(
-			plan, why_option_is_not_needed(other) ? PLAN_IMPORTED : PLAN_NOT_IMPORTED,
+			plan,
+			why_option_is_not_needed(plan, other) ? PLAN_IMPORTED : PLAN_NOT_IMPORTED,
 			item,
 			"queue_if_no_path counts as no_path_retry queue unless that option is set; "
 			"pathd imports no other feature");
 	else if (strcmp(line->key, "config_dir") == 0)
 		plan_report_item(plan, PLAN_IMPORTED, item,
 				 "the files in this directory were read");
-	else if (other && why_option_is_not_needed(other) && why_option_is_not_needed(line))
-		plan_report_item(plan, PLAN_NOT_NEEDED, item, "%s", why_option_is_not_needed(line));
+	else if (other && why_option_is_not_needed(plan, other) &&
+		 why_option_is_not_needed(plan, line))
+		plan_report_item(plan, PLAN_NOT_NEEDED, item, "%s",
+				 why_option_is_not_needed(plan, line));
 	else
 		plan_report_item(
 			plan, PLAN_NOT_IMPORTED, item,

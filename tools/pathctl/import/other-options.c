@@ -43,7 +43,7 @@ static const struct row rows[] = {
 	  "pathd imports only queue_if_no_path from the features, and retries the activation of a port group itself" },
 	{ "eh_deadline", "off", "use a udev rule to set eh_deadline of the SCSI hosts" },
 	{ "flush_on_last_del", ON " always",
-	  "pathd stops queueing a map's I/O when its last path is logged out" },
+	  "pathd stops queueing a map's I/O when it logs out of the last path" },
 	{ "queue_without_daemon", ON, "maps keep queueing I/O while pathd is not running" },
 	{ "deferred_remove", OFF, "pathd does not use deferred removal" },
 	{ "remove_retries", OFF, "pathctl does not retry the removal of a map that is in use" },
@@ -78,8 +78,15 @@ static const struct row rows[] = {
 	  ANY, "concerns only the internals or the output of multipathd" },
 };
 
-static const struct row *find_row(const char *key)
+static const struct row flush_with_iscsid = {
+	"flush_on_last_del", OFF " never",
+	"a map keeps queueing I/O after iscsid has logged out of its last path"
+};
+
+static const struct row *find_row(const struct plan *plan, const char *key)
 {
+	if (plan->keeps_iscsid && strcmp(key, flush_with_iscsid.keys) == 0)
+		return &flush_with_iscsid;
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		if (conf_is_one_of(key, rows[i].keys))
 			return &rows[i];
@@ -100,9 +107,9 @@ static bool is_same(const struct row *row, const char *value)
 	return row != NULL;
 }
 
-const char *why_option_is_not_needed(const struct conf_entry *entry)
+const char *why_option_is_not_needed(const struct plan *plan, const struct conf_entry *entry)
 {
-	const struct row *row = find_row(entry->key);
+	const struct row *row = find_row(plan, entry->key);
 
 	return is_same(row, entry->value) ? row->behaviour : NULL;
 }
@@ -111,7 +118,7 @@ void report_built_in_options(const struct scope *scope)
 {
 	for (size_t i = 0; i < scope->conf->count; i++) {
 		const struct conf_entry *entry = &scope->conf->entries[i];
-		const struct row *row = find_row(entry->key);
+		const struct row *row = find_row(scope->plan, entry->key);
 		cleanup(freep) struct plan_item *item = NULL;
 
 		if (entry->file || is_same(row, entry->value) ||
@@ -140,7 +147,7 @@ static bool is_in_known_place(const struct conf_entry *entry)
 static void report_line(struct plan *plan, const struct conf *conf, const struct conf_entry *entry,
 			const struct plan_item *item)
 {
-	const struct row *row = find_row(entry->key);
+	const struct row *row = find_row(plan, entry->key);
 	const bool replaced = conf_get(conf, entry->section, entry->block, entry->key) != entry;
 	/* The precedence is known only for these, so others may be in effect for some LUNs. */
 	const bool general = entry->block == 0 || conf_is_in(entry, "devices");

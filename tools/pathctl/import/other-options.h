@@ -8,7 +8,7 @@ struct plan;
 struct scope;
 
 /** Returns a static reason if pathd behaves as @entry specifies without an option, or else NULL. */
-const char *why_option_is_not_needed(const struct conf_entry *entry);
+const char *why_option_is_not_needed(const struct plan *plan, const struct conf_entry *entry);
 
 /** report_built_in_options - report the built-in options in @scope that pathd does not follow. */
 void report_built_in_options(const struct scope *scope);

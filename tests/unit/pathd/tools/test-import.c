@@ -726,6 +726,15 @@ static void import_does_not_rename_an_existing_map(void **state)
 	assert_reported(&plan, PLAN_NOT_IMPORTED, "alias", "--edited");
 }
 
+static void flush_on_last_del_is_not_imported_for_iscsid(void **state)
+{
+	cleanup(plan_free) struct plan plan = { .keeps_iscsid = true };
+
+	put_file(*state, "etc/multipath.conf", "defaults {\nflush_on_last_del yes\n}\n");
+	free(import(*state, &plan));
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "flush_on_last_del", "iscsid");
+}
+
 static void aliases_and_bindings_become_map_names(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
@@ -1462,6 +1471,7 @@ int main(void)
 		TEST(mount_that_requires_a_masked_unit_is_reported),
 		TEST(binding_is_imported_only_if_map_uses_it),
 		TEST(import_does_not_rename_an_existing_map),
+		TEST(flush_on_last_del_is_not_imported_for_iscsid),
 		TEST(aliases_and_bindings_become_map_names),
 		TEST(blacklist_exceptions_keep_maps_enabled),
 		TEST(blacklist_rule_does_not_remove_an_existing_map),
