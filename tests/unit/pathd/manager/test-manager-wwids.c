@@ -205,6 +205,40 @@ static void foreign_map_of_a_new_lun_keeps_name_and_uuid(void **state)
 	check_foreign_uuid_is_kept(*state, "PRAGMA foreign_keys = ON; DELETE FROM maps");
 }
 
+#define SERIAL "SERIAL00" /* of every LUN in these tests; multipath's WWID with ID_SCSI_SERIAL */
+
+static void adopt_by_serial_number(struct fixture *fixture)
+{
+	log_in(fixture, ALPHA, 0, &persistent);
+	strcpy(kernel_map(fixture, REDUCED)->identity, SERIAL);
+	restart(fixture, "PRAGMA foreign_keys = ON; DELETE FROM maps");
+	assert_int_equal(kernel_map(fixture, SERIAL)->id, record_at(fixture, 0)->map->id);
+}
+
+static void new_lun_with_the_serial_number_of_an_adopted_map_stays_out(void **state)
+{
+	struct fixture *fixture = *state;
+
+	adopt_by_serial_number(fixture);
+	present(fixture, 1, "ACME    other");
+	restart(fixture, "");
+	assert_int_equal(kernel_map(fixture, SERIAL)->path_count, 1);
+	assert_int_equal(kernel_map(fixture, SERIAL)->paths[0].lun, 0);
+}
+
+static void replaced_lun_with_the_same_serial_number_does_not_adopt_the_map(void **state)
+{
+	struct fixture *fixture = *state;
+	const struct map_record *record;
+
+	adopt_by_serial_number(fixture);
+	present(fixture, 0, "ACME    other");
+	restart(fixture, "");
+	record = record_at(fixture, 0);
+	assert_true(!record || strcmp(map_dm_wwid(record), SERIAL) != 0);
+	assert_false(kernel_map(fixture, SERIAL) && kernel_map(fixture, SERIAL)->id != 0);
+}
+
 /* The early-boot instance has probed the two LUNs in another order than the first daemon. */
 static void kernel_maps_with_swapped_wwids_keep_their_disks(void **state)
 {
@@ -257,6 +291,8 @@ int main(void)
 		ENGINE(optional_lun_may_have_either_wwid),
 		KERNEL(foreign_map_of_a_known_lun_keeps_name_and_uuid),
 		KERNEL(foreign_map_of_a_new_lun_keeps_name_and_uuid),
+		KERNEL(new_lun_with_the_serial_number_of_an_adopted_map_stays_out),
+		KERNEL(replaced_lun_with_the_same_serial_number_does_not_adopt_the_map),
 		KERNEL(kernel_maps_with_swapped_wwids_keep_their_disks),
 	};
 
