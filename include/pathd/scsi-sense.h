@@ -28,16 +28,11 @@ enum scsi_sense_key {
 };
 
 struct scsi_sense {
-	bool valid;     /* false: no usable sense data; ignore the other fields */
-	bool deferred;  /* response codes 71h, 73h: about an earlier command */
-	bool truncated; /* asc, ascq or a descriptor is incomplete */
-	uint8_t key;    /* enum scsi_sense_key, 0 .. 15 */
-	uint8_t asc;    /* 0 if the data is too short */
+	bool valid;    /* false: no usable sense data; ignore the other fields */
+	bool deferred; /* response codes 71h, 73h: about an earlier command */
+	uint8_t key;   /* enum scsi_sense_key, 0 .. 15 */
+	uint8_t asc;   /* 0 if the data is too short */
 	uint8_t ascq;
-	bool has_information; /* INFORMATION valid: usually the first bad LBA */
-	uint64_t information;
-	bool has_specific;   /* sense key specific bytes valid (SKSV) */
-	uint8_t specific[3]; /* with the SKSV bit; NOT READY: progress in bytes 1-2 */
 };
 
 /**
