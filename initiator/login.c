@@ -316,11 +316,6 @@ const struct iscsi_negotiated *iscsi_login_negotiated(const struct iscsi_login *
 	return &login->negotiated;
 }
 
-uint16_t iscsi_login_status(const struct iscsi_login *login)
-{
-	return login->progress.status;
-}
-
 enum iscsi_login_retry iscsi_login_retry(const struct iscsi_login *login)
 {
 	return login->progress.retry;

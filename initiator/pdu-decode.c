@@ -6,9 +6,8 @@
 #include "base/fault.h"
 #include "pathd/iscsi-pdu.h"
 
-#define FINAL 0x80       /* byte 1; also the T bit */
-#define MORE 0x40        /* byte 1 of text and login: the C bit */
-#define ACKNOWLEDGE 0x40 /* byte 1 of Data-In */
+#define FINAL 0x80 /* byte 1; also the T bit */
+#define MORE 0x40  /* byte 1 of text and login: the C bit */
 #define BIDI_OVERFLOW 0x10
 #define BIDI_UNDERFLOW 0x08
 #define OVERFLOW 0x04
@@ -152,7 +151,6 @@ int iscsi_login_response_decode(struct iscsi_login_response *pdu, const uint8_t 
 	pdu->more = !pdu->transit && bhs[1] & MORE;
 	pdu->stage = (enum iscsi_stage)(bhs[1] >> 2 & 3);
 	pdu->next_stage = (enum iscsi_stage)(bhs[1] & 3);
-	pdu->version_max = bhs[2];
 	pdu->version_active = bhs[3];
 	memcpy(pdu->isid, bhs + 8, sizeof(pdu->isid));
 	pdu->tsih = get_be16(bhs + 14);
@@ -203,7 +201,6 @@ int iscsi_data_in_decode(struct iscsi_data_in *pdu, const uint8_t *bhs, struct f
 			return result;
 	}
 	pdu->final = flags & FINAL;
-	pdu->acknowledge = flags & ACKNOWLEDGE;
 	pdu->has_status = has_status;
 	pdu->status = bhs[3];
 	pdu->lun = get_be64(bhs + 8);

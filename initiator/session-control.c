@@ -57,7 +57,6 @@ int session_reply_to_ping(struct iscsi_session *session, const struct iscsi_nop_
 				 "target sent %u NOP-In pings without reading the replies",
 				 PING_REPLIES_MAX);
 	entry = ring_append(ring, ENTRY_PING_REPLY, NO_SLOT, ISCSI_BHS_BYTES);
-	session->counters.pings_from_target++;
 	iscsi_nop_out_encode(entry->header, &(struct iscsi_nop_out){
 						    .immediate = true,
 						    .lun = nop->lun,

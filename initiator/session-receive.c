@@ -153,7 +153,6 @@ static inline int begin_data(struct iscsi_session *session, const uint8_t *bhs,
 		session_on_header(session, bhs);
 	if (UNLIKELY(result < 0))
 		return result;
-	session->counters.pdus_received++;
 	if (bytes == 0)
 		return finish_pdu(session, event, fault);
 	input->phase = INPUT_DATA;
@@ -369,7 +368,6 @@ static inline bool receive_whole_data_in(struct iscsi_session *session, struct s
 	*result = begin_data_in(session, bhs, bytes, fault);
 	if (UNLIKELY(*result < 0))
 		return true;
-	session->counters.pdus_received++;
 	copy_read_data(session, bhs + ISCSI_BHS_BYTES, bytes);
 	stream->next += ISCSI_BHS_BYTES + bytes;
 	*result = finish_data_in(session, event, fault);

@@ -221,7 +221,6 @@ static int on_r2t(struct iscsi_session *session, struct fault *fault)
 	slot->transfer.data_sn++;
 	slot->transfer.done_bytes += pdu.length;
 	burst_append(session, slot, pdu.ttt, pdu.offset, pdu.length);
-	session->counters.r2ts++;
 	return 0;
 }
 

@@ -224,23 +224,3 @@ struct dsm_step dsm_decide(const struct dsm_rule *rule, enum dsm_command_class c
 	}
 	return (struct dsm_step){ .kind = DSM_STEP_READ_BACK, .error = rule->error };
 }
-
-const char *dsm_action_name(enum dsm_action action)
-{
-	static const char *const names[] = {
-		[DSM_ACTION_OK] = "ok",
-		[DSM_ACTION_RETRY_SAME] = "retry-same",
-		[DSM_ACTION_RETRY_OTHER] = "retry-other",
-		[DSM_ACTION_FAIL_PATH] = "fail-path",
-		[DSM_ACTION_LUN_GONE] = "lun-gone",
-		[DSM_ACTION_PG_REFRESH] = "port-group-refresh",
-		[DSM_ACTION_BUSY] = "busy",
-		[DSM_ACTION_CALLER] = "caller",
-		[DSM_ACTION_RESV_CHECK] = "reservation-check",
-		[DSM_ACTION_PREEMPT_UA] = "preempted",
-		[DSM_ACTION_START_UNIT] = "start-unit",
-		[DSM_ACTION_READ_BACK] = "read-back",
-	};
-
-	return names[action];
-}

@@ -43,8 +43,6 @@ int scsi_rtpg_decode(const uint8_t *data, size_t length, struct scsi_port_group 
 			.id = get_be16(data + at + 2),
 			.state = state_of(data[at]),
 			.preferred = data[at] & 0x80,
-			.status_code = data[at + 5],
-			.port_count = data[at + 7],
 		};
 	}
 	return (int)stored;

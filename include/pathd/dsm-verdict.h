@@ -168,9 +168,6 @@ const struct dsm_rule *dsm_classify_sense(uint8_t key, uint8_t asc, uint8_t ascq
 /** Return rule @index, or NULL beyond the last. For tests and documentation. */
 const struct dsm_rule *dsm_rule_at(size_t index);
 
-/** Return the name of @action for logs; static storage, never NULL. */
-const char *dsm_action_name(enum dsm_action action);
-
 /* pathd's limits, in addition to those of the rules. */
 #define DSM_FAILOVER_MS 3000       /* I/O waits this long for a busy or unready path */
 #define DSM_ATTEMPTS_MAX 250       /* retries of all kinds between two path failures */

@@ -229,12 +229,6 @@ enum iscsi_login_state iscsi_login_state(const struct iscsi_login *login);
 /** Return the result. It is valid from ISCSI_LOGIN_FINISH until @login is freed. */
 const struct iscsi_negotiated *iscsi_login_negotiated(const struct iscsi_login *login);
 
-/**
- * Return the status of the last response as class << 8 | detail, such as 0x0201. Returns 0 on
- * success or if no response was received.
- */
-uint16_t iscsi_login_status(const struct iscsi_login *login);
-
 /** Return a description of @status, such as "authentication failed", or "unknown status". */
 const char *iscsi_login_status_text(uint16_t status);
 

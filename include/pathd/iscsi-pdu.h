@@ -311,7 +311,6 @@ struct iscsi_login_response {
 	bool more; /* the C bit */
 	enum iscsi_stage stage;
 	enum iscsi_stage next_stage; /* valid with transit */
-	uint8_t version_max;
 	uint8_t version_active;
 	uint8_t isid[6];
 	uint16_t tsih;
@@ -344,10 +343,9 @@ int iscsi_text_response_decode(struct iscsi_text_response *pdu, const uint8_t *b
 /** RFC 7143, 11.7. */
 struct iscsi_data_in {
 	bool final;
-	bool acknowledge; /* the A bit, error recovery level 1 and up */
-	bool has_status;  /* the S bit; then final is set too */
-	uint8_t status;   /* SCSI status; valid with has_status */
-	uint64_t lun;     /* valid with acknowledge */
+	bool has_status; /* the S bit; then final is set too */
+	uint8_t status;  /* SCSI status; valid with has_status */
+	uint64_t lun;    /* valid with acknowledge */
 	uint32_t itt;
 	uint32_t ttt;     /* valid with acknowledge */
 	uint32_t stat_sn; /* valid with has_status */

@@ -406,13 +406,10 @@ bool iscsi_session_lost(struct iscsi_session *session, struct iscsi_lost *lost);
 /** Statistics since iscsi_session_new(). They do not affect the session's behavior. */
 struct iscsi_session_counters {
 	uint64_t commands;
-	uint64_t pdus_received;
 	uint64_t bytes_received; /* all bytes of the connection */
 	uint64_t bytes_sent;
-	uint64_t r2ts;
 	uint64_t pings; /* sent by us */
 	uint64_t ping_responses;
-	uint64_t pings_from_target;
 	uint64_t data_digest_errors;
 	uint64_t rejects;
 	uint64_t timeouts;  /* task timeouts */

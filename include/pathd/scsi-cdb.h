@@ -170,12 +170,6 @@ static inline uint64_t scsi_lun_from_number(uint32_t number)
  */
 int scsi_lun_number(uint64_t lun, uint32_t *number);
 
-/** Encode a LUN in wire format. */
-static inline void scsi_lun_encode(uint8_t bytes[8], uint64_t lun)
-{
-	put_be64(bytes, lun);
-}
-
 /** Decode a LUN from wire format. */
 static inline uint64_t scsi_lun_decode(const uint8_t bytes[8])
 {

@@ -97,8 +97,6 @@ struct scsi_port_group {
 	uint16_t id;
 	enum dsm_alua_state state;
 	bool preferred;
-	uint8_t status_code; /* 0 none, 1 changed by SET TPG, 2 implicitly */
-	uint8_t port_count;
 };
 
 /**

@@ -109,7 +109,6 @@ static void parse(struct fixture *fixture, int argc, char **argv)
 			break;
 		case UNMAP:
 			fixture->lun.unmap_max_blocks = 8192;
-			fixture->lun.unmap_max_descriptors = 1;
 			break;
 		case MAX_TRANSFER:
 			fixture->lun.max_transfer_blocks = (uint32_t)atoi(optarg);

@@ -156,7 +156,7 @@ static void lun_numbers_convert_both_ways(void **state)
 
 		assert_int_equal(scsi_lun_number(luns[i].lun, &number), luns[i].result);
 		assert_int_equal(number, luns[i].number);
-		scsi_lun_encode(bytes, luns[i].lun);
+		put_be64(bytes, luns[i].lun);
 		assert_true(scsi_lun_decode(bytes) == luns[i].lun);
 	}
 	assert_true(scsi_lun_from_number(0) == 0);

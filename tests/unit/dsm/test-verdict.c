@@ -295,7 +295,6 @@ static void rules_are_consistent_and_bounded(void **state)
 
 		assert_non_null(rule->name);
 		assert_true((rule->error == 0) == (rule->action == DSM_ACTION_OK));
-		assert_non_null(dsm_action_name(rule->action));
 		if (rule->action == DSM_ACTION_RETRY_SAME)
 			assert_true(rule->retries || rule->window_ms);
 		if (rule->action == DSM_ACTION_BUSY)

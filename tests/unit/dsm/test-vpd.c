@@ -259,10 +259,8 @@ static void check_port_groups(void **state)
 			 2);
 	assert_int_equal(transition_ms, 0);
 	assert_int_equal(groups[0].state, DSM_ALUA_OPTIMIZED);
-	assert_int_equal(groups[0].port_count, 2);
 	assert_int_equal(groups[1].state, DSM_ALUA_STANDBY);
 	assert_int_equal(groups[1].id, 2);
-	assert_int_equal(groups[1].status_code, 2);
 	assert_int_equal(scsi_rtpg_decode(lio_rtpg_extended, sizeof(lio_rtpg_extended), groups, 4,
 					  &transition_ms),
 			 2);

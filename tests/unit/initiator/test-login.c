@@ -1443,7 +1443,6 @@ static void redirect_reports_address_and_flags(void **state)
 	assert_int_equal(redirect->address.port, 3261);
 	assert_false(redirect->permanent);
 	assert_false(redirect->authenticated);
-	assert_int_equal(iscsi_login_status(session->login), 0x0101);
 
 	replies[0] = (struct peer_reply)CHOOSE_CHAP;
 	replies[1] = (struct peer_reply)CHALLENGE;

@@ -295,7 +295,6 @@ static void every_field_is_decoded_from_its_offset(void **state)
 	assert_false(login.more);
 	assert_int_equal(login.stage, ISCSI_STAGE_OPERATIONAL);
 	assert_int_equal(login.next_stage, ISCSI_STAGE_FULL_FEATURE);
-	assert_int_equal(login.version_max, 0x42);
 	assert_int_equal(login.version_active, 0x43);
 	assert_memory_equal(login.isid, bhs + 8, 6);
 	assert_int_equal(login.tsih, WORD(14));
