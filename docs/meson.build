@@ -25,6 +25,7 @@ install_data(
   'howto/open-iscsi.md', 'howto/platforms.md', 'howto/virtual-machines.md', 'howto/windows.md',
   'howto/grow-lun.md', 'howto/hung-map.md', 'howto/remove-lun.md', 'howto/troubleshooting.md',
   'howto/device-module.md', 'howto/install.md', 'howto/policy.md', 'howto/upgrade-array.md',
+  'howto/fence-mpath.md', 'howto/guest-cluster.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd' / 'howto',
 )
 install_data(

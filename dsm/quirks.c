@@ -34,8 +34,7 @@ static const struct dsm_quirks families[] = {
 		.wwid = "36001405", /* NAA 6 and LIO's IEEE OUI */
 		.flags = QUIRK(NO_ORDERED) | QUIRK(DRAINS_AT_LOGIN) | QUIRK(CHECKS_AT_EXECUTION) |
 			 QUIRK(HIDES_APTPL_KEYS) | QUIRK(REGISTERS_DESPITE_ERROR) |
-			 QUIRK(CHECK_WITH_READ) | QUIRK(PREEMPT_KEEPS_HOLDER) |
-			 QUIRK(ACCESS_BY_NAME),
+			 QUIRK(CHECK_WITH_READ),
 	},
 	/*
 	 * tgt 1.0.85 loses an all-registrants reservation when a holder is preempted, and may
@@ -44,8 +43,7 @@ static const struct dsm_quirks families[] = {
 	{
 		.name = "tgt",
 		.vendor = "IET",
-		.flags = QUIRK(PREEMPT_KEEPS_SENDER) | QUIRK(KEY_PER_LOGIN) |
-			 QUIRK(PREEMPT_REPORTS_CLEAR),
+		.flags = QUIRK(KEY_PER_LOGIN),
 		.type = SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
 	},
 	/*

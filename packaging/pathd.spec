@@ -121,6 +121,18 @@ check_upgrade() {
         echo "Cannot upgrade pathd: the new version might not start. Correct the errors and warnings above first." >&2
         return 1
     fi
+    if pathd --version 2>/dev/null | grep -q ' 0\.4\.' &&
+        ! grep -qsE '^[[:space:]]*aptpl[[:space:]]*=' /etc/pathd/pathd.conf /etc/pathd/conf.d/*.conf &&
+        { pathctl pr status --json 2>/dev/null | tr -d ' \n' | grep -qE '"wwid":"36001405[^"]*","state":"[^o]' ||
+            grep -qs '^reservation 36001405.* mode=01' /run/pathd/run-state; }; then
+        echo "Cannot upgrade pathd: this node has cluster disks on a Linux (LIO) target, and aptpl is not set." >&2
+        echo "In the new version, every node must reboot if any cluster disk loses its keys. Add one of these" >&2
+        echo "lines to [reservation] in /etc/pathd/pathd.conf, the same on all nodes, and upgrade again:" >&2
+        echo "  aptpl = yes   The keys survive a restart of the target. Use it only if the target has an" >&2
+        echo "                explicit ACL for each node, because LIO can otherwise undo a fence." >&2
+        echo "  aptpl = no    Each restart of the target requires a reboot and an unfence of every node." >&2
+        return 1
+    fi
 }
 [ $1 -eq 1 ] || check_upgrade || exit 1
 
@@ -207,7 +219,9 @@ fi
 %{_docdir}/pathd/howto/cluster.md
 %{_docdir}/pathd/howto/cockpit.md
 %{_docdir}/pathd/howto/device-module.md
+%{_docdir}/pathd/howto/fence-mpath.md
 %{_docdir}/pathd/howto/grow-lun.md
+%{_docdir}/pathd/howto/guest-cluster.md
 %{_docdir}/pathd/howto/hardware.md
 %{_docdir}/pathd/howto/hung-map.md
 %{_docdir}/pathd/howto/install.md

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/array.h"
 #include "base/bytes.h"
@@ -67,19 +66,6 @@ static void split_isid(struct scsi_pr_registration *out)
 	out->has_isid = true;
 }
 
-/* RFC 7143, 4.2.7. Underscores are not valid, but common. */
-static bool is_iscsi_name(const char *text)
-{
-	for (const unsigned char *at = (const unsigned char *)text; *at; at++) {
-		const bool is_letter = (*at | 0x20) >= 'a' && (*at | 0x20) <= 'z';
-
-		if (*at < 0x80 && !is_letter && !strchr("0123456789-.:_", *at))
-			return false;
-	}
-	return strncasecmp(text, "iqn.", 4) == 0 || strncasecmp(text, "eui.", 4) == 0 ||
-	       strncasecmp(text, "naa.", 4) == 0;
-}
-
 static int read_transport_id(const uint8_t *id, size_t length, struct scsi_pr_registration *out)
 {
 	size_t text;
@@ -99,9 +85,7 @@ static int read_transport_id(const uint8_t *id, size_t length, struct scsi_pr_re
 	out->initiator[text] = '\0';
 	if (id[0] >> 6 == 1)
 		split_isid(out);
-	/* Valid non-ASCII names are preserved, so that they can be compared. */
 	utf8_clean(out->initiator);
-	out->unparsed = id[0] >> 6 > 1 || !is_iscsi_name(out->initiator);
 	return 0;
 }
 

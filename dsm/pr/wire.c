@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/array.h"
 #include "base/bytes.h"
@@ -16,15 +15,14 @@
 
 static const struct {
 	enum scsi_pr_type type;
-	const char *name, *number, *short_name;
+	const char *name;
 } types[] = {
-	{ SCSI_PR_WRITE_EXCLUSIVE, "write-exclusive", "1", "WE" },
-	{ SCSI_PR_EXCLUSIVE_ACCESS, "exclusive-access", "3", "EA" },
-	{ SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS, "write-exclusive-registrants", "5", "WERO" },
-	{ SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS, "exclusive-access-registrants", "6", "EARO" },
-	{ SCSI_PR_WRITE_EXCLUSIVE_ALL_REGISTRANTS, "write-exclusive-all-registrants", "7", "WEAR" },
-	{ SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS, "exclusive-access-all-registrants", "8",
-	  "EAAR" },
+	{ SCSI_PR_WRITE_EXCLUSIVE, "write-exclusive" },
+	{ SCSI_PR_EXCLUSIVE_ACCESS, "exclusive-access" },
+	{ SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS, "write-exclusive-registrants" },
+	{ SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS, "exclusive-access-registrants" },
+	{ SCSI_PR_WRITE_EXCLUSIVE_ALL_REGISTRANTS, "write-exclusive-all-registrants" },
+	{ SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS, "exclusive-access-all-registrants" },
 };
 
 static const char *name_of(enum scsi_pr_type type)
@@ -41,18 +39,6 @@ const char *scsi_pr_type_name(enum scsi_pr_type type)
 	const char *name = name_of(type);
 
 	return name ? name : "none";
-}
-
-int scsi_pr_type_parse(const char *text, enum scsi_pr_type *type)
-{
-	for (size_t i = 0; i < ARRAY_SIZE(types); i++) {
-		if (strcmp(text, types[i].name) == 0 || strcmp(text, types[i].number) == 0 ||
-		    strcasecmp(text, types[i].short_name) == 0) {
-			*type = types[i].type;
-			return 0;
-		}
-	}
-	return -EINVAL;
 }
 
 unsigned int scsi_cdb_pr_in(uint8_t cdb[SCSI_CDB_SIZE], enum scsi_pr_in action,

@@ -65,7 +65,6 @@ enum cause {
 	CAUSE_PATH_MARGINAL,
 	CAUSE_PATH_DISABLED,
 	CAUSE_PATH_NOT_READY,
-	CAUSE_PATH_NOT_REGISTERED,
 	CAUSE_RESERVATION_COMMAND_FAILED,
 
 	CAUSE_SIZES_DIFFER,      /* only some paths of a map have grown */
@@ -93,7 +92,6 @@ enum cause {
 	CAUSE_LOGIN_IN_USE, /* the login is in use, but no longer in any configuration file */
 	CAUSE_LAST_PATH,
 	CAUSE_FLUSH_FAILED,
-	CAUSE_REBOOT_REQUIRED,
 	CAUSE_NEEDS_FORCE,
 	CAUSE_LUN_STILL_PRESENT,
 
@@ -105,9 +103,7 @@ enum cause {
 	CAUSE_ENGINE_ONLY,
 	CAUSE_NON_ISCSI_TRANSPORT,
 	CAUSE_ADAPTER_LOGIN,
-	CAUSE_RESERVATIONS_UNAVAILABLE,
 	CAUSE_CLUSTER_NOT_SET,
-	CAUSE_ARBITER_REQUIRED,
 
 	/* Daemon access, client permissions and limits, and state database errors. */
 	CAUSE_NO_DAEMON,

@@ -22,18 +22,14 @@ enum dsm_quirk {
 	DSM_QUIRK_DRAINS_AT_BARRIER,   /* a barrier completes only after those commands */
 	DSM_QUIRK_DRAINS_ONCE,         /* only the first session after a failure waits for them */
 
-	DSM_QUIRK_CHECKS_AT_EXECUTION,      /* see struct dsm_reservation_config */
-	DSM_QUIRK_HIDES_APTPL_KEYS,         /* see struct dsm_reservation_config */
-	DSM_QUIRK_PREEMPT_KEEPS_SENDER,     /* see struct dsm_reservation_config */
-	DSM_QUIRK_PREEMPT_KEEPS_HOLDER,     /* see struct dsm_reservation_config */
-	DSM_QUIRK_PREEMPT_REPORTS_CLEAR,    /* see struct dsm_reservation_config */
+	DSM_QUIRK_CHECKS_AT_EXECUTION, /* it checks a reservation when it executes a command */
+	DSM_QUIRK_HIDES_APTPL_KEYS, /* it lists a preserved key only after its host has logged in */
 	DSM_QUIRK_PREEMPT_REMOVES_ALL_KEYS, /* a PREEMPT also removes the keys of all other nodes */
 	DSM_QUIRK_KEY_PER_LOGIN,            /* a registration does not apply to the next login */
 	DSM_QUIRK_INHERITS_KEYS,            /* a login can get the stale registration of any host */
-	DSM_QUIRK_SHIFTS_KEYS,              /* see struct dsm_reservation_config */
-	DSM_QUIRK_ISOLATES_KEYS,            /* cancels the previous two */
-	DSM_QUIRK_REGISTERS_DESPITE_ERROR,  /* a REGISTER that returns 2/08/00 has succeeded */
-	DSM_QUIRK_ACCESS_BY_NAME,           /* see struct dsm_reservation_config */
+	DSM_QUIRK_SHIFTS_KEYS,             /* removing a registration gives others the wrong keys */
+	DSM_QUIRK_ISOLATES_KEYS,           /* cancels the previous two */
+	DSM_QUIRK_REGISTERS_DESPITE_ERROR, /* a REGISTER that returns 2/08/00 has succeeded */
 };
 
 static inline bool dsm_has_quirk(unsigned int flags, enum dsm_quirk quirk)

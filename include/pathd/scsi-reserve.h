@@ -51,16 +51,8 @@ static inline bool scsi_pr_type_all_hold(enum scsi_pr_type type)
 	       type == SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS;
 }
 
-/** Whether every registered nexus may read and write, as using several paths at a time requires. */
-static inline bool scsi_pr_type_shared(enum scsi_pr_type type)
-{
-	return type >= SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS;
-}
-
 /** Return the name used in commands and pathd.conf, or "none"; never NULL. */
 const char *scsi_pr_type_name(enum scsi_pr_type type);
-/** Parse a type name, number or abbreviation (WE, EA, WERO, EARO, WEAR, EAAR). 0 or -EINVAL. */
-int scsi_pr_type_parse(const char *text, enum scsi_pr_type *type);
 
 /** PERSISTENT RESERVE IN; @allocation_bytes >= 8. Returns the CDB length, as in scsi-cdb.h. */
 unsigned int scsi_cdb_pr_in(uint8_t cdb[SCSI_CDB_SIZE], enum scsi_pr_in action,
@@ -100,6 +92,16 @@ static inline uint64_t scsi_pr_key_at(const uint8_t *data, uint32_t index)
 {
 	return get_be64(data + 8 + 8 * (size_t)index);
 }
+/** Return how many registrations of @key the decoded READ KEYS @data lists. */
+static inline uint32_t scsi_pr_keys_count(const struct scsi_pr_keys *keys, const uint8_t *data,
+					  uint64_t key)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < keys->count; i++)
+		count += scsi_pr_key_at(data, i) == key;
+	return count;
+}
 
 struct scsi_pr_reservation {
 	uint32_t generation;
@@ -134,7 +136,6 @@ struct scsi_pr_registration {
 	uint8_t protocol;       /* 5: iSCSI */
 	/* iSCSI name; for other protocols the port ID in hex */
 	char initiator[SCSI_PR_INITIATOR_SIZE];
-	bool unparsed; /* iSCSI: ->initiator is text in an unknown form, which identifies no host */
 	bool has_isid; /* iSCSI format 01b */
 	uint8_t isid[6];
 };

@@ -19,19 +19,12 @@ groups:
           description: Run `pathctl status` for the cause, the affected volumes and a suggested fix.
       # An incident stays open for a minute after its problem has gone.
       - alert: PathdIncident
-        expr: pathd_incident{event!="arbiter-unavailable"} == 1
+        expr: pathd_incident == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a problem with {{ $labels.what }}"
           description: Run `pathctl status` for the cause and a suggested fix, or `pathctl history` if the problem comes and goes.
-      - alert: PathdIncident
-        expr: pathd_incident{event="arbiter-unavailable"} and on (instance) pathd_conditions{event="arbiter-unavailable"} > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations:
-          summary: The arbiter LUN is unavailable on {{ $labels.instance }}
-          description: The node cannot fence other nodes or start to use LUNs. See pathd-cluster(7).
       - alert: PathdWriteDrainTimeout
         expr: increase(pathd_write_drain_timeouts_total[1h]) > 0
         labels: {severity: warning}

@@ -114,8 +114,8 @@ void commands_flush(struct manager *manager, bool may_finish)
 
 	list_for_each_safe(command, after, &manager->core.commands, node) {
 		deliver_parts(command);
-		if (command->refs > 0 || !(may_finish || command->urgent) ||
-		    waits_for_device(command) || waits_for_table(command))
+		if (command->refs > 0 || !may_finish || waits_for_device(command) ||
+		    waits_for_table(command))
 			continue;
 		if (!command->session_succeeded && command->fault.code == 0) {
 			if (command->unreachable_fault.code < 0 && command->fallback &&

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-#include <ctype.h>
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -77,29 +75,4 @@ int access_of_socket(const struct access_rule *rule, int fd, enum access_level *
 	*level = access_decide(rule, &peer);
 	*uid = credentials.uid;
 	return 0;
-}
-
-void access_describe_peer(int fd, char text[ACCESS_PEER_TEXT_SIZE])
-{
-	struct ucred credentials;
-	socklen_t length = sizeof(credentials);
-	char name[16] = "";
-	char path[40];
-	FILE *file;
-
-	snprintf(text, ACCESS_PEER_TEXT_SIZE, "an unknown user");
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &length) < 0)
-		return;
-	snprintf(path, sizeof(path), "/proc/%d/comm", (int)credentials.pid);
-	file = fopen(path, "re");
-	if (file && !fgets(name, sizeof(name), file))
-		name[0] = '\0';
-	if (file)
-		fclose(file);
-	name[strcspn(name, "\n")] = '\0';
-	for (char *at = name; *at; at++)
-		if (!isgraph((unsigned char)*at))
-			*at = '?';
-	snprintf(text, ACCESS_PEER_TEXT_SIZE, "%s%suser %u", name, *name ? ", " : "",
-		 credentials.uid);
 }

@@ -49,12 +49,3 @@ enum access_level access_decide(const struct access_rule *rule, const struct acc
  */
 int access_of_socket(const struct access_rule *rule, int fd, enum access_level *level, uid_t *uid,
 		     struct fault *fault);
-
-#define ACCESS_PEER_TEXT_SIZE 48
-
-/**
- * access_describe_peer - describe the peer for log messages, as in "fence_pathd, user 0".
- *
- * The process name is not trustworthy, because a process can change it.
- */
-void access_describe_peer(int fd, char text[ACCESS_PEER_TEXT_SIZE]);

@@ -23,7 +23,6 @@ struct call {
 	struct client *client; /* NULL: oneway call, or the client disconnected */
 	enum access_level access;
 	struct varlink_call request;
-	char oneway_caller[ACCESS_PEER_TEXT_SIZE]; /* a oneway call has no client to query later */
 
 	/* State of the awaited manager command. */
 	const char *kind;
@@ -55,8 +54,6 @@ struct call *call_new(struct control *control, struct client *client, struct var
 	call->control = control;
 	call->client = request->oneway ? NULL : client;
 	call->access = client->access;
-	if (request->oneway)
-		client_describe_peer(client, call->oneway_caller);
 	call->request = *request;
 	*request = (struct varlink_call){ 0 };
 	list_append(&control->calls, &call->node);
@@ -109,14 +106,6 @@ struct manager *call_manager(const struct call *call)
 struct control *call_control(const struct call *call)
 {
 	return call->control;
-}
-
-void call_describe_peer(const struct call *call, char text[ACCESS_PEER_TEXT_SIZE])
-{
-	if (call->client)
-		client_describe_peer(call->client, text);
-	else
-		memcpy(text, call->oneway_caller, ACCESS_PEER_TEXT_SIZE);
 }
 
 /* ---- parameters ---- */

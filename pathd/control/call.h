@@ -41,9 +41,6 @@ struct manager *call_manager(const struct call *call);
 /** call_control - return the control server, for methods that concern the server itself. */
 struct control *call_control(const struct call *call);
 
-/** call_describe_peer - describe the client for log messages, like access_describe_peer(). */
-void call_describe_peer(const struct call *call, char text[ACCESS_PEER_TEXT_SIZE]);
-
 /* ---- parameters; their names and types are already validated ---- */
 
 /** call_parameters - return the parameter object, or NULL if the call has none. */

@@ -63,11 +63,6 @@ void client_flush(struct client *client)
 	}
 }
 
-void client_describe_peer(const struct client *client, char text[ACCESS_PEER_TEXT_SIZE])
-{
-	access_describe_peer(client->fd, text);
-}
-
 void client_send(struct client *client, char *bytes, size_t length, bool droppable)
 {
 	struct chunk *chunk;

@@ -96,6 +96,7 @@ static void on_command(struct call *call)
 		.map = call_text(call, "map"),
 		.reset = !call_text(call, "cdb"),
 		.force = call_flag(call, "force"),
+		.as_node = call_flag(call, "as_node"),
 	};
 	uint8_t data[MANAGER_SCSI_DATA_MAX];
 	struct fault fault = { 0 };
@@ -143,6 +144,6 @@ static void on_adopt_key(struct call *call)
 
 const struct method methods_scsi[] = {
 	{ .name = "AdoptKey", .handle = on_adopt_key },
-	{ .name = "ScsiCommand", .handle = on_command, .root = true },
+	{ .name = "ScsiCommand", .handle = on_command, .root = true, .urgent = true },
 	{ 0 },
 };

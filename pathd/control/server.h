@@ -31,7 +31,7 @@ struct subscriber;
  * executing it, and the client repeats the call.
  */
 #define CONTROL_COMMANDS_MAX 1024   /* calls in progress, other than subscriptions */
-#define CONTROL_RESERVED_CALLS 128  /* further calls, for root's reservation requests */
+#define CONTROL_RESERVED_CALLS 128  /* further calls, for root's SCSI commands */
 #define CONTROL_SUBSCRIBERS_MAX 128 /* the second half is for root */
 #define CONTROL_QUERY_CLIENTS 128   /* connections that no lasting call can occupy */
 #define CONTROL_EXTRA_CLIENTS \
@@ -112,7 +112,6 @@ void client_free_output(struct client *client);
 void client_set_interest(struct client *client);
 /** client_resume_next_round - process the client's buffered input in the next round. */
 void client_resume_next_round(struct client *client);
-void client_describe_peer(const struct client *client, char text[ACCESS_PEER_TEXT_SIZE]);
 
 /**
  * client_send - queue a message for the client.

@@ -60,10 +60,10 @@ static const struct cause_row rows[] = {
 
 	/* Reservation errors, each identified by a dedicated errno. */
 	{ CAUSE_FROM_ERRNO, EKEYREVOKED, "fenced", "Failed", CAUSE_STATUS_FENCED,
-	  "this node is or may have been fenced; reboot it, then run `pathctl pr unfence --all`" },
+	  "this node is or may have been fenced; reboot it, then run `pathctl pr unfence`" },
 	{ CAUSE_FROM_ERRNO, ENOKEY, "not-registered", "Failed", CAUSE_STATUS_LOST,
 	  "list the keys with `pathctl pr status`; register with `pathctl pr join MAP`, or with "
-	  "`pathctl pr unfence --all` if this node was fenced" },
+	  "`pathctl pr unfence` if this node was fenced" },
 	{ CAUSE_FROM_ERRNO, ENODATA, "outcome-unknown", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "the outcome is unknown; run `pathctl pr verify` to read the current state" },
 	{ CAUSE_FROM_ERRNO, EKEYREJECTED, "foreign-keys", "Failed", CAUSE_STATUS_FOREIGN,
@@ -223,9 +223,6 @@ static const struct cause_row rows[] = {
 	  "find the path with `pathctl path list`, and enable it with `pathctl path reinstate`" },
 	{ CAUSE_PATH_NOT_READY, 0, "path-not-ready", "Failed", CAUSE_STATUS_FAILED,
 	  "if this persists, see what the paths wait for (`pathctl path list`)" },
-	{ CAUSE_PATH_NOT_REGISTERED, 0, "path-not-registered", "Failed", CAUSE_STATUS_FAILED,
-	  "if the path has another key, run `pathctl pr unfence --all` while the other nodes are "
-	  "connected (--force is needed if that key stays); otherwise check the array's log" },
 	{ CAUSE_RESERVATION_COMMAND_FAILED, 0, "reservation-command-failed", "Failed",
 	  CAUSE_STATUS_FAILED,
 	  "check the array's log and its settings for persistent reservations; `pathctl pr status` "
@@ -268,10 +265,6 @@ static const struct cause_row rows[] = {
 	  "restore another path first (--force proceeds anyway)" },
 	{ CAUSE_FLUSH_FAILED, 0, "flush-failed", "Failed", CAUSE_STATUS_FAILED,
 	  "restore access to the LUN and retry (--force proceeds anyway, and may lose recent writes)" },
-	/* The name is stable, although pathd no longer checks whether a map is in use. */
-	{ CAUSE_REBOOT_REQUIRED, 0, "fenced-map-in-use", "Busy", CAUSE_STATUS_FAILED,
-	  "reboot, then repeat the command; if you have stopped all users of the LUNs, or no other "
-	  "node has taken over, run `pathctl pr unfence --all --without-reboot`, or add that option to a first join" },
 	{ CAUSE_NEEDS_FORCE, 0, "needs-force", "Busy", CAUSE_STATUS_FAILED,
 	  "pathd does this only if the request is forced (--force)" },
 	{ CAUSE_LUN_STILL_PRESENT, 0, "lun-still-present", "Busy", CAUSE_STATUS_FAILED,
@@ -301,15 +294,9 @@ static const struct cause_row rows[] = {
 	{ CAUSE_ADAPTER_LOGIN, 0, "adapter-login", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
 	  "iscsid or the HBA manages this login; use `pathctl login` or `pathctl logout`, which run "
 	  "open-iscsi's iscsiadm" },
-	{ CAUSE_RESERVATIONS_UNAVAILABLE, 0, "reservations-unavailable", "NotSupported",
-	  CAUSE_STATUS_UNSUPPORTED,
-	  "run `pathctl pr status` to see why; see [reservation] in "
-	  "pathd.conf(5)" },
 	{ CAUSE_CLUSTER_NOT_SET, 0, "cluster-not-set", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
 	  "run `pathctl node set --cluster-id HEX --node-id N --nodes 1=NAME,2=NAME`, or `pathctl "
 	  "node set --ids-from corosync`" },
-	{ CAUSE_ARBITER_REQUIRED, 0, "arbiter-required", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
-	  "all nodes must name the same LUN; see pathd-cluster(7)" },
 
 	/*
 	 * Errors of the control socket (connection, permissions, limits) and of the state database.

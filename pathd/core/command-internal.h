@@ -27,7 +27,6 @@ struct command {
 	struct manager *manager;
 	struct manager_reply reply;
 	unsigned int refs;
-	bool urgent;                   /* see command_set_urgent() */
 	enum command_maps awaits_maps; /* wait for the maps of the sessions in this bitmap: */
 	uint8_t sessions[PLANE_SESSIONS_MAX / 8];
 	uint32_t map_id;           /* also wait for this map; 0: none */

@@ -39,12 +39,6 @@ void command_await_table(struct command *command, uint32_t map_id)
 		command->table_map_id = map_id;
 }
 
-void command_set_urgent(struct command *command)
-{
-	if (command)
-		command->urgent = true;
-}
-
 struct command *command_hold(struct command *command)
 {
 	if (command)

@@ -41,9 +41,6 @@ void command_await_map(struct command *command, uint32_t map_id);
  */
 void command_await_table(struct command *command, uint32_t map_id);
 
-/** command_set_urgent - reply without waiting until the new maps of other commands exist. */
-void command_set_urgent(struct command *command);
-
 /**
  * command_reply_unchanged - create and complete a command that has nothing to change. @why is the
  * explanation for the user. The reply is delivered as for any other command.
@@ -119,8 +116,8 @@ void commands_fail(struct list *waiting, const struct fault *fault);
 void commands_release(struct list *waiting);
 
 /**
- * commands_flush - deliver pending parts and, if @may_finish or the command is urgent, the final
- * replies. Call it only from on_settle() in manager.c.
+ * commands_flush - deliver pending parts and, if @may_finish, the final replies. Call it only
+ * from on_settle() in manager.c.
  */
 void commands_flush(struct manager *manager, bool may_finish);
 

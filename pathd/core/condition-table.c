@@ -54,21 +54,12 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 		.interval_ms = 60000, .prefix = "rejecting new clients: ", .brief = true,
 		.hint = "disconnect unused NBD clients; if memory in [nbd] is the limit, raise it "
 			"and restart pathd"),
-	[CONDITION_UNPROTECTED] = ROW(MAP_UNPROTECTED, WARNING,
-		.hint = "if the map needs no reservations, set reservation = no in [map] of "
-			"pathd.conf"),
 	[CONDITION_FOREIGN_KEY] = ROW(FOREIGN_KEY, WARNING, .emit = CONDITION_EMIT_ON_CHANGE,
 		.hint = "present the LUN only to this cluster, then remove the other host's key "
 			"with `pathctl pr preempt --force`"),
-	[CONDITION_POSSIBLY_FENCED] = ROW(POSSIBLY_FENCED, ERROR,
-		.hint = "reboot, then run `pathctl pr unfence --all`; if no other node has taken "
-			"over, add --without-reboot instead"),
-	[CONDITION_FENCE_INCOMPLETE] = ROW(FENCE_INCOMPLETE, WARNING,
-		.hint = "run `pathctl pr fence NODE --all`, which removes the key or reports the "
-			"cause; if it fails, power that node off"),
 	[CONDITION_NOT_RESERVED] = ROW(NOT_RESERVED, WARNING,
-		.hint = "present the LUN to those nodes, and run `pathctl pr join MAP` on each; if "
-			"they do not use it, run `pathctl pr reserve MAP --force`"),
+		.hint = "run `pathctl pr join MAP` on each listed node; if one does not use the LUN, run "
+			"`pathctl pr unfence` here, which reserves it"),
 	[CONDITION_PREEMPT_REMOVES_ALL] = ROW(PREEMPT_REMOVES_ALL_KEYS, WARNING,
 		.hint = "for a cluster with more than two nodes, use different target software"),
 	[CONDITION_FENCE_UNRELIABLE] = ROW(FENCE_UNRELIABLE, WARNING,
@@ -146,9 +137,5 @@ const struct condition_row condition_rows[CONDITION_COUNT] = {
 		.interval_ms = 60000, .unlisted = true, .merged = true,
 		.hint = "check this host's free memory, and LimitNOFILE and TasksMax of "
 			"pathd.service; pathd retries automatically"),
-	[CONDITION_ARBITER_UNAVAILABLE] = ROW(ARBITER_UNAVAILABLE, ERROR,
-		.hint = "restore a path to the arbiter LUN, run `pathctl lun attach` if it is "
-			"detached, or correct its WWID; see pathd-cluster(7)"),
-	[CONDITION_FORMER_MEMBER] = ROW(FORMER_MEMBER, WARNING, .emit = CONDITION_EMIT_ON_CHANGE),
 };
 /* clang-format on */

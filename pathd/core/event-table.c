@@ -63,36 +63,6 @@ static const struct event_row rows[] = {
 	  "Existing sessions and known targets are not affected, but new targets are not "
 	  "discovered. pathd retries the query. If the address is wrong, run `pathctl isns "
 	  "remove @PATHD_OBJECT@`." },
-	{ EVENT_STATE_CHANGE, "reservation", "fenced", "node-fenced",
-	  "41c73a268004459f85ddc79aa6f4aae2", "This node is fenced on map @PATHD_OBJECT@",
-	  "Another node has preempted this node's reservation key, so all I/O on the map "
-	  "fails. A cluster does this to a node that it considers failed. Reboot this node, then run "
-	  "`pathctl pr unfence --all`. See pathd-cluster(7)." },
-	{ EVENT_STATE_CHANGE, "reservation", "lost", "keys-lost",
-	  "97774d9ab38f4960a684d2bfd41d49eb",
-	  "The LUN of map @PATHD_OBJECT@, or the arbiter, has lost all reservation keys",
-	  "Usually the target has restarted without preserving its registrations (see aptpl "
-	  "in pathd.conf(5)). Until a node joins again, the LUN is not reserved, and even "
-	  "fenced nodes can write to it. Reboot each node that was running, then run "
-	  "`pathctl pr unfence --all` there." },
-	{ EVENT_STATE_CHANGE, "reservation", "foreign", "keys-foreign",
-	  "41513cf56d2d4c66b96f632f593c1f77",
-	  "The LUN of map @PATHD_OBJECT@ has foreign reservation keys",
-	  "The keys belong to another cluster or to other software, so pathd does not change "
-	  "the LUN's reservations. `pathctl pr keys @PATHD_OBJECT@` lists them. If this "
-	  "cluster should use the LUN, stop its other users and remove their keys, then run "
-	  "`pathctl pr join @PATHD_OBJECT@`." },
-	{ EVENT_STATE_CHANGE, "reservation", "duplicate-id", "duplicate-node-id",
-	  "24070fbf77c64a52931bdd4859037b60",
-	  "Another node uses this node's ID on map @PATHD_OBJECT@",
-	  "Two nodes with the same ID cannot fence each other. Change the ID of one of them "
-	  "with `pathctl node set --node-id`, then run `pathctl pr join @PATHD_OBJECT@`. If only this "
-	  "node's initiator name has changed, run `pathctl pr unfence --all --force`." },
-	{ EVENT_STATE_CHANGE, "reservation", "blocked", "lun-reservation-incompatible",
-	  "4bd74a05495e4653bced023946444be9",
-	  "The LUN of map @PATHD_OBJECT@ has an incompatible reservation",
-	  "Another initiator holds a reservation that does not allow this node to write. "
-	  "`pathctl pr status @PATHD_OBJECT@` shows its type and holder." },
 
 	/* Other events. */
 	{ EVENT_LUN_OUT_OF_SPACE, NULL, NULL, "lun-out-of-space",
@@ -219,12 +189,6 @@ static const struct event_row rows[] = {
 	{ EVENT_MAP_CLIENT_LIMIT, NULL, NULL, "map-client-limit",
 	  "59a61070de5f4deea6ffad095c7d50d7", "Map @PATHD_OBJECT@ has reached the NBD client limit",
 	  "New clients are rejected. Disconnect unused clients, or raise memory in [nbd] and restart pathd. See pathd.conf(5)." },
-	{ EVENT_MAP_UNPROTECTED, NULL, NULL, "map-unprotected", "11f45fab27144290ace3918bb5a28d7c",
-	  "Map @PATHD_OBJECT@ cannot use the configured persistent reservations",
-	  "This node cannot be fenced from the LUN. pathd restricts the map to the failover "
-	  "policy, which uses one path at a time, to limit the risk of delayed writes. "
-	  "Usually the cluster ID or node ID is not set (`pathctl node show`). `pathctl pr "
-	  "status @PATHD_OBJECT@` shows the reason. See pathd-cluster(7)." },
 	{ EVENT_PORT_GROUP_SWITCHED, NULL, NULL, "port-group-switched",
 	  "249839f05b1049b3a98d5d99f31a518c",
 	  "Map @PATHD_OBJECT@ has switched to another target port group",
@@ -335,41 +299,20 @@ static const struct event_row rows[] = {
 	  "Session @PATHD_OBJECT@ logged in with its previous name or credentials",
 	  "The target rejected the new initiator name or CHAP credentials and accepted the "
 	  "previous ones. Update the configuration of the target." },
-	{ EVENT_RESERVATION_KEY_CHANGED, NULL, NULL, "reservation-key-changed",
-	  "66d976f76fcd4f98b3887b3d6250d41d", "The reservation key of this node has changed",
-	  "The cluster ID or node ID has changed. Maps that are already registered keep the "
-	  "previous key until you run `pathctl pr rekey --all`." },
-	{ EVENT_FENCED_NODE_REGISTERED, NULL, NULL, "fenced-node-registered",
-	  "6b217e5b4bd342a2b496aab426f18569",
-	  "A node that is not a cluster member was still registered on map @PATHD_OBJECT@",
-	  "The node has no key on the arbiter, so it was fenced or has left. pathd removes its "
-	  "key from this LUN, and retries if that fails. See pathd-cluster(7)." },
-	{ EVENT_FENCE_INCOMPLETE, NULL, NULL, "fence-incomplete",
-	  "980b9e3e4db743fdad9588f72f11d6d9", "A fenced node still has a key on map @PATHD_OBJECT@",
-	  "That node can write. Repeat the fence, or power the node off." },
-	{ EVENT_MISSING_LUN_SKIPPED, NULL, NULL, "missing-lun-skipped",
-	  "94e0edec51974d6884a2408419557ed5",
-	  "A fence, an unfence or a forced request skipped the missing map @PATHD_OBJECT@",
-	  "The LUN is unavailable and is listed in optional-for-fencing, or it is gone and the fenced node "
-	  "was never seen there. So the request completed without "
-	  "it. Check `pathctl pr status @PATHD_OBJECT@` when the LUN is available again." },
-	{ EVENT_ARBITER_UNAVAILABLE, NULL, NULL, "arbiter-unavailable",
-	  "555582accd794fc89ba784c0ee1e8152", "The arbiter LUN is unavailable",
-	  "LUNs that are in use keep working. Until the arbiter returns, this node cannot fence "
-	  "other nodes, and cannot use a LUN that is new or has lost all its paths." },
+	{ EVENT_KEY_PREEMPTED, NULL, NULL, "key-preempted", "3d8f5b1c7a2e4d969c41e07b6a5f28d3",
+	  "This node has removed a key from the cluster disk @PATHD_OBJECT@",
+	  "A fence or `pathctl pr preempt` has sent the command. The owner of the key cannot write "
+	  "to the LUN until it registers again." },
 	{ EVENT_STATE_NOT_STORED, NULL, NULL, "state-not-stored",
 	  "02399cc98fe1442ba9b3a27583225dc5", "pathd cannot write to its state database",
 	  "I/O continues, and pathd retries the writes. Commands that must store a change fail, "
 	  "and new maps are named by their WWID. Free space in the state directory before you "
 	  "restart pathd." },
-	{ EVENT_FORMER_MEMBER, NULL, NULL, "former-member", "b22d841a83f04e2fa441224ef1c9d448",
-	  "A node has lost its key on the arbiter without being fenced",
-	  "Usually the arbiter has lost all keys. The node may still be writing, so pathd "
-	  "neither removes its keys nor starts to use a LUN that has one. Run `pathctl pr "
-	  "unfence --all` on that node, or fence it from this node." },
-	{ EVENT_POSSIBLY_FENCED, NULL, NULL, "possibly-fenced", "c1d5a7e09b3f4c62a8e47d1f60b92e35",
-	  "This node may have been fenced, and must reboot",
-	  "Another node may have taken over its LUNs while it had no key. Reboot, then run `pathctl pr unfence --all`." },
+	{ EVENT_NODE_FENCED, NULL, NULL, "node-fenced", "41c73a268004459f85ddc79aa6f4aae2",
+	  "This node has lost its key on map @PATHD_OBJECT@, and must reboot",
+	  "Another node has fenced this node, or the array has restarted without preserving its "
+	  "keys (see aptpl in pathd.conf(5)). All cluster disks fail I/O. Reboot this node, then run "
+	  "`pathctl pr unfence` unless a cluster manager does that. See pathd-cluster(7)." },
 	{ EVENT_NOT_RESERVED, NULL, NULL, "reservation-pending", "7e92b04c5d1a4f38b6c3e8a15f7d0c49",
 	  "The cluster disk @PATHD_OBJECT@ is not reserved yet",
 	  "The first reservation waits for the keys of other nodes. Until then, even a fenced node can write to the LUN." },
@@ -381,13 +324,12 @@ static const struct event_row rows[] = {
 	{ EVENT_PREEMPT_REMOVES_ALL_KEYS, NULL, NULL, "preempt-removes-all-keys",
 	  "48e96b9cc06f43d1ae6120ea18578ef2",
 	  "A fence on map @PATHD_OBJECT@ also removes the keys of other nodes",
-	  "The target is istgt, which removes all keys except the sender's on a PREEMPT. If the "
-	  "LUN is the arbiter, fencing one node fences all other nodes too." },
+	  "The target is istgt, which removes all keys except the sender's on a PREEMPT. So "
+	  "fencing one node fences all other nodes too." },
 	{ EVENT_FENCE_UNRELIABLE, NULL, NULL, "fence-unreliable",
 	  "09fe9eeb5fe647f69755b7e45c531039", "A fence may not keep a node out of @PATHD_OBJECT@",
 	  "This target confuses the registrations of two hosts, so a fenced node can write again, "
-	  "and a path of a member can be refused. If the hosts share an initiator name, rename one. "
-	  "Otherwise use power fencing, or different target software." },
+	  "and a path of a member can be refused. Use power fencing, or different target software." },
 	{ EVENT_LOCAL_SHORTAGE, NULL, NULL, "local-shortage", "5f2e159d59f64489b483d80ebb3c01c7",
 	  "pathd is short of memory, file descriptors or threads",
 	  "The cause is on this host. Working paths stay in use, but path checks and recovery may "

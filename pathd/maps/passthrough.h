@@ -24,6 +24,7 @@ struct manager_scsi_command {
 	size_t data_out_length;  /* 0 .. MANAGER_SCSI_DATA_MAX; 0: a data-in command */
 	size_t data_in_length;   /* 0 .. MANAGER_SCSI_DATA_MAX */
 	bool force;              /* allow commands that may modify the LUN */
+	bool as_node;            /* it is part of a join or a fence of this node */
 };
 
 struct manager_scsi_response {

@@ -9,9 +9,6 @@
 struct fault;
 struct machine;
 
-/** Size of struct store_keys as a blob: generation, count, then each key and its registrations. */
-#define STORE_KEYS_BYTES (8 + 12 * STORE_KEYS_MAX)
-
 /**
  * store_read_version - return the schema version, or 0 for an empty database. Changes nothing.
  *
@@ -19,7 +16,7 @@ struct machine;
  */
 int store_read_version(sqlite3 *database, struct fault *fault);
 
-/** store_migrate - upgrade the schema from @version, or create it in an empty database. */
+/** store_migrate - upgrade the schema from @version, or create it for @machine if @version is 0. */
 int store_migrate(sqlite3 *database, int version, const struct machine *machine,
 		  struct fault *fault);
 

@@ -20,7 +20,7 @@
 
 #define APPLICATION_ID 0x70617468 /* "path" */
 #define OLDEST_VERSION 16         /* of pathd 0.2.0, which an old initramfs can still contain */
-#define VERSION 22
+#define VERSION 23
 
 /* machine and host identify the host that created the state directory: struct machine. */
 static const char node_table[] =
@@ -29,7 +29,6 @@ static const char node_table[] =
 	"	next_login_id INTEGER NOT NULL, cluster_id INTEGER NOT NULL DEFAULT 0, "
 	"	node_id INTEGER NOT NULL DEFAULT 0, machine TEXT NOT NULL DEFAULT '', "
 	"	host TEXT NOT NULL DEFAULT '', ids_from_corosync INTEGER NOT NULL DEFAULT 0, "
-	"	uses_reservations INTEGER NOT NULL DEFAULT 0, arbiter TEXT NOT NULL DEFAULT '', "
 	"	nodes TEXT NOT NULL DEFAULT '')";
 
 /*
@@ -50,11 +49,44 @@ static const struct step {
 	{ 18, "logins", "ALTER TABLE logins ADD iface_name TEXT NOT NULL DEFAULT ''" },
 	{ 20, "node",
 	  "ALTER TABLE node ADD ids_from_corosync INTEGER NOT NULL DEFAULT 0; "
-	  "ALTER TABLE node ADD uses_reservations INTEGER NOT NULL DEFAULT 0; "
-	  "ALTER TABLE node ADD arbiter TEXT NOT NULL DEFAULT ''; "
 	  "ALTER TABLE node ADD nodes TEXT NOT NULL DEFAULT ''" },
 	{ 22, "maps", "ALTER TABLE maps ADD dm_wwid TEXT NOT NULL DEFAULT ''" },
 };
+
+/*
+ * Converts the reservation records of 0.4.0, after the new tables are created. The columns
+ * uses_reservations and arbiter stay in the node table, because SQLite 3.34 cannot drop a column.
+ *   mode:   1 cluster disk or SCSI-2 map, also if only pathd.conf made it one
+ *   intent: 0 never joined, 1 left, 2 registered, 3 fenced, 4 foreign, 5 duplicate ID, 6 lost
+ *   use:    2 registered only to fence another node; 4 and 5 unfenced since the last intent
+ */
+/* clang-format off */
+static const struct step reservations_step = { 23, "reservations",
+	/* An unconfirmed registration may have followed a fence, and a test would accept it. */
+	"CREATE VIEW disks AS SELECT *, "
+	"	intent = 2 AND use != 2 AND confirmed AND unconfirmed = 0 AS has_key, "
+	"	intent IN (3, 6) AND use < 4 AS has_lost_key, "
+	"	wwid IN (SELECT wwid FROM maps, rosters "
+	"		WHERE arbiter != '' AND arbiter IN (wwid, original_wwid)) AS is_arbiter "
+	"	FROM reservations WHERE mode = 1; "
+	/* Only an unfence registers on a joined disk that has no key. */
+	"INSERT INTO cluster_disks (wwid, role) "
+	"	SELECT wwid, 1 + (intent IN (3, 6) OR intent = 2 AND use != 2) FROM disks; "
+	/* Only a member adopts keys. Types 0 and 6 may be SCSI-2 maps, whose keys a reset removes. */
+	"DELETE FROM caller_keys WHERE wwid IN (SELECT wwid FROM disks); "
+	"INSERT INTO caller_keys (wwid, key, adopted, flags, configured, changing, next_key, "
+	"		next_flags, holder, type, ports, marks) "
+	"	SELECT wwid, key, 1, 0, zeroblob(8), 0, zeroblob(8), 0, 0, 0, zeroblob(256), "
+	"		zeroblob(64) FROM disks JOIN maps USING (wwid) "
+	"	WHERE has_key AND NOT EXISTS (SELECT 1 FROM disks WHERE is_arbiter AND NOT has_key "
+	"		OR intent = 5 OR has_lost_key AND type NOT IN (0, 6)); "
+	/* A node without a key on the arbiter marked its other disks as fenced even after a reboot. */
+	"INSERT INTO converted_disks (wwid, boot) SELECT wwid, boot FROM disks "
+	"	WHERE (has_lost_key AND (intent = 3 OR confirmed) "
+	"		OR intent IN (2, 5) AND use != 2 AND confirmed) "
+	"	AND (is_arbiter OR NOT EXISTS (SELECT 1 FROM disks WHERE is_arbiter AND intent != 2)); "
+	"DROP VIEW disks; DROP TABLE reservations; DROP TABLE fences; DROP TABLE rosters" };
+/* clang-format on */
 
 static int make_node(sqlite3 *database, const struct machine *machine, struct fault *fault)
 {
@@ -191,6 +223,9 @@ static int write_schema(sqlite3 *database, int version, const struct machine *ma
 	for (size_t i = 0; store_tables[i]; i++)
 		if (store_table_create(database, store_tables[i], fault) < 0)
 			return fault->code;
+	if (reservations_step.version > version &&
+	    run_step(database, &reservations_step, fault) < 0)
+		return fault_prefix(fault, "cannot convert the reservations of pathd 0.4.0");
 	snprintf(pragmas, sizeof(pragmas), "PRAGMA application_id = %d; PRAGMA user_version = %d",
 		 APPLICATION_ID, VERSION);
 	return sql_execute(database, pragmas, fault);

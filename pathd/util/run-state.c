@@ -41,8 +41,6 @@ struct run_state {
 	uint64_t version, snapshot_version, written_version;
 	uint64_t previous_us; /* the file's modification time when it was read */
 	uint64_t next_touch_ms;
-	void (*watch)(void *owner);
-	void *watch_owner;
 	bool failing;      /* the last write has failed */
 	struct pool *pool; /* NULL: stopped */
 	sd_event_source *timer;
@@ -128,8 +126,6 @@ static void on_written(struct pool_job *job)
 	state->written_version = state->snapshot_version;
 	if (state->version != state->snapshot_version || state->failing || job->cancelled)
 		schedule_write(state);
-	if (state->watch && state->pool)
-		state->watch(state->watch_owner);
 }
 
 static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
@@ -157,14 +153,6 @@ int run_state_result(const struct run_state *state, uint64_t version)
 	if (state->failing)
 		return state->snapshot ? -EINPROGRESS : -EIO;
 	return state->written_version >= version ? 0 : -EINPROGRESS;
-}
-
-void run_state_watch(struct run_state *state, void (*watch)(void *owner), void *owner)
-{
-	if (!state)
-		return;
-	state->watch = watch;
-	state->watch_owner = owner;
 }
 
 /* ---- notes ---- */

@@ -51,8 +51,6 @@ void run_state_visit(struct run_state *state, struct run_key prefix,
 uint64_t run_state_version(const struct run_state *state);
 /** Returns 0 if the file is at least as new as @version, -EINPROGRESS, or the error of the write. */
 int run_state_result(const struct run_state *state, uint64_t version);
-/** Calls @watch after each write, until run_state_stop(). */
-void run_state_watch(struct run_state *state, void (*watch)(void *owner), void *owner);
 
 /** Shows the next daemon that this one is still running. Does nothing for 5 s after it has done so. */
 void run_state_touch(struct run_state *state);

@@ -31,9 +31,8 @@ if [ "$maker" = dracut ]; then
 fi
 check "the initramfs is built" make_initramfs || exit
 [ "$maker" = dracut ] || equals "only root can read the initramfs" "$(stat -c %a "$work/initrd")" 600
-# Configure a cluster node. Exclude the disk that qemu emulates, which does not support reservations.
-printf '%s\n' '[reservation]' 'use = yes' 'cluster-id = aabbccccbbaa' 'node-id = 1' '[map]' 'reservation = yes' \
-	'[device "QEMU/*"]' 'reservation = no' >"$root/etc/pathd/conf.d/cluster.conf"
+printf '%s\n' '[reservation]' 'cluster-id = aabbccccbbaa' 'node-id = 1' >"$root/etc/pathd/conf.d/cluster.conf"
+echo "1 host" >"$root/etc/pathd/nodes"
 echo "LABEL=var /var ext4 defaults 0 0" >>"$root/etc/fstab"
 check "the disk image for /var is created" mkfs.ext4 -q -L var -d "$root/var" "$work/var.img" 200m || exit
 check "the root disk image is created" make_root "$work/root.img" || exit
@@ -65,7 +64,7 @@ proxy p0 pass >/dev/null
 check "the root map gets a second path when the portal recovers" guest within 120 eval '[ "$(layers /)" = "part mpath disk disk" ]'
 root_map=$(guest map_below /)
 check "the root map has no-path = queue" guest eval "pathctl map show $root_map --json | grep '\"no_path\": *\"queue\"'"
-check "no reservation key is registered on the root map" guest eval "pathctl pr status $root_map | grep 'holds the operating system'"
+check "the root map cannot become a cluster disk" guest eval "pathctl pr join $root_map 2>&1 | grep 'holds the operating system'"
 
 # Drop the caches: path recovery must not need to read anything from the root disk.
 guest eval 'sync; echo 3 >/proc/sys/vm/drop_caches'
@@ -94,6 +93,7 @@ check "a LUKS volume is created on a map" eval 'guest eval "echo key >/etc/key &
 	cryptsetup -q luksFormat --type luks1 --pbkdf-force-iterations 1000 $luks /etc/key &&
 	cryptsetup open -d /etc/key $luks secret && echo secret $luks /etc/key luks,_netdev >/etc/crypttab" &&
 	use luks /dev/mapper/secret _netdev'
+check "the data LUNs become cluster disks" eval 'guest pathctl pr join $(for lun in 1 2 3 4; do attach_lun $lun | sed "s,.*/,,"; done)'
 check "the LUN behind two HBAs has a map" guest within 60 pathctl map rename 35000c50000000001 near
 check "an LVM volume without _netdev is created on the HBA map" eval 'guest within 60 vgcreate -qq local /dev/mapper/near &&
 	guest lvcreate -qq -n lv -l 100%FREE local && use local /dev/local/lv defaults'

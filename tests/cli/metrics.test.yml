@@ -9,17 +9,7 @@ tests:
       - {series: 'pathd_up{instance="a"}', values: '1 0x10'}
       - {series: 'pathd_session_drops_total{instance="a",portal="p"}', values: '0+1x20'}
       - {series: 'pathd_write_drain_timeouts_total{instance="a"}', values: '0x8 1x8'}
-      - {series: 'pathd_conditions{instance="a",event="arbiter-unavailable"}', values: '0x2 1x10'}
-      - {series: 'pathd_incident{instance="a",event="arbiter-unavailable"}', values: '_ _ _ 1x10'}
     alert_rule_test:
-      - {eval_time: 3m, alertname: PathdIncident, exp_alerts: []}
-      - eval_time: 9m
-        alertname: PathdIncident
-        exp_alerts:
-          - exp_labels: {instance: a, event: arbiter-unavailable, severity: critical}
-            exp_annotations:
-              summary: The arbiter LUN is unavailable on a
-              description: The node cannot fence other nodes or start to use LUNs. See pathd-cluster(7).
       - {eval_time: 8m, alertname: PathdWriteDrainTimeout, exp_alerts: []}
       - eval_time: 10m
         alertname: PathdWriteDrainTimeout

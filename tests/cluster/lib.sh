@@ -7,7 +7,7 @@
 #   on NAME COMMAND…                     runs COMMAND in the guest; see tests/lib/guest-commands.sh for more
 #   kill_guest NAME                      simulates a power loss; /share is preserved
 #   end_guests                           shuts all guests down cleanly
-#   start_cluster                        starts the guests target, a and b; a and b join all three LUNs
+#   start_cluster                        starts the guest target, and the nodes a, b and c, which join all three LUNs
 #   exits NAME STATUS GUEST COMMAND…     checks the exit status of COMMAND
 #   held_by NAME NODE:REGISTRATIONS…     checks the registrations that the target reports for each LUN
 #   all_are GUEST STATE PATHS            waits until each LUN is in STATE with PATHS enabled paths
@@ -107,20 +107,21 @@ end_guests() {
 # ---- the cluster ----
 
 start_cluster() {
-	local name
+	local name id=0
 	start_guest target 2 target
-	start_guest a 11 node
-	start_guest b 12 node
-	for name in target a b; do
+	for name in a b c; do start_guest $name $((11 + id++)) node; done
+	for name in target a b c; do
 		check "guest $name boots" guest_reply $name || exit
 	done
-	guest_send a start_node a 1
-	guest_send b start_node b 2
-	check "node a logs in" guest_reply a
-	check "node b logs in" guest_reply b
-	check "node a joins automatically on both paths of all three LUNs" all_are a joined 2
-	check "node b joins automatically on both paths of all three LUNs" all_are b joined 2
-	held_by "the target reports the registrations of both nodes" a:2 b:2
+	id=0
+	for name in a b c; do guest_send $name start_node $name $((++id)); done
+	for name in a b c; do
+		check "node $name logs in" guest_reply $name
+		check "node $name has no key before its join" all_are $name unregistered 0
+		exits "node $name joins" 0 $name pr join --all
+		check "node $name uses both paths of all three LUNs" all_are $name joined 2 || exit
+	done
+	held_by "the target reports the registrations of all nodes" a:2 b:2 c:2
 }
 exits() { # NAME STATUS GUEST COMMAND…
 	local name=$1 wanted=$2 status output
@@ -134,13 +135,12 @@ exits() { # NAME STATUS GUEST COMMAND…
 		not_ok "$name" "exit status $status instead of $wanted: ${output:0:300}"
 	fi
 }
-# The arbiter has the highest WWID.
-all_are() { # GUEST STATE PATHS [STATE-OF-THE-ARBITER]
+all_are() { # GUEST STATE PATHS
 	local found end=$((SECONDS + 60))
 	# Run jq on the host, where it is much faster than in the guest.
-	until found=$(on "$1" ctl pr status --json | jq -r '[.reservations | sort_by(.wwid)[] |
+	until found=$(on "$1" ctl pr status --json | jq -r '[.reservations[] |
 			"\(.state) \([.paths[] | select(.admitted)] | length)"] | join(", ")') &&
-		[ "$found" = "$2 $3, $2 $3, ${4:-$2} $3" ]; do
+		[ "$found" = "$2 $3, $2 $3, $2 $3" ]; do
 		[ $SECONDS -lt $end ] || { echo "$found"; return 1; }
 		sleep 0.2
 	done

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Uses the Reservations tab on node a of a cluster with two nodes. LUN 11 is the arbiter.
+# Uses the Reservations tab on node a of a cluster with two nodes.
 [ -n "${isolated:-}" ] || exec env isolated=yes "$(dirname "$0")/../lib/isolate" bash "$0" "$@"
 . "$(dirname "$0")/../scenarios/lib.sh" "$1"
 . "$(dirname "$0")/lib.sh"
@@ -22,36 +22,37 @@ done
 ln -s "$work/a/run" /run/pathd
 on a ctl map rename "$wwid" quorum >/dev/null && on a ctl map rename "$(tgt_wwid 12)" data >/dev/null && start_browser && start_cockpit || exit 1
 
-step "without a cluster, the tab shows the commands that create one" 'press Reservations && see .empty "node set.*--arbiter"'
+step "without a cluster, the tab shows the commands that create one" 'press Reservations && see .empty "node set"'
 id=0
 for node in a b; do
 	on $node ctl node set --cluster-id aabbccccbbaa --node-id $((++id)) --nodes 1=alpha,2=beta >/dev/null
 done
-step "the tab shows the cluster ID, the arbiter and the awaited node" 'on a pr join $wwid --arbiter && see dd aabbccccbbaa &&
-	has_row quorum " arbiterjoinednokeyno key" && see .alert "node 2"'
-step "the second node appears in the matrix" 'on b pr join $wwid --arbiter && has_row quorum " arbiterjoinedyeskeykey"'
+step "the tab shows the cluster ID and the missing reservation" 'on a pr join $wwid && see dd aabbccccbbaa &&
+	has_row quorum "joinednokeyno keyLeave" && see .alert "any host can write"'
+step "the second node appears in the matrix" 'on b pr join $wwid && has_row quorum joinedyeskeykeyLeave'
 step "each node is shown with its key" 'see "[data-node=\"1\"] code" ^aabbccccbbaa0001$ && see "[data-node=\"2\"] code" ^aabbccccbbaa0002$'
 step "Join explains a cluster disk" 'press "Join: data" && see dialog "outside the cluster"'
-step "Join makes one, and the other node follows" 'press Join && dialog_closes && has_row data joinedyeskeykeyLeave &&
+step "Join makes one" 'press Join && dialog_closes && on b pr join "$(tgt_wwid 12)" && has_row data joinedyeskeykeyLeave &&
 	press "Details: data" && see tr aabbccccbbaa00022beta'
 press "Details: data"
 
 start_user a 12
-step "Leave names its consequence, and fails for a map in use" 'press "Leave: data" && see dialog "no longer read or write.*data" &&
+step "Leave names its consequence, and fails for a map in use" 'press "Leave: data" && see dialog "no longer write.*data" &&
 	press Leave && see "dialog .alert" && has_state a joined 12'
 end_spawned "$spawned"
-step "Leave removes the key from one LUN" 'press Leave && dialog_closes && has_row data "unregisteredyesno keykeyJoin"'
+step "Leave removes the key from one LUN" 'press Leave && dialog_closes && has_row data "not a cluster disk–––Join"'
 step "Leave of the node names its consequence" 'press "Leave: alpha" && see dialog "cannot fence"'
-step "the node leaves" 'press Leave && dialog_closes && see "[data-node=\"1\"]" "not a member" && lacks "[aria-label^=Fence]"'
-step "the node joins again" 'press "Join: alpha" && see dialog && press Join && dialog_closes && has_row data joinedyeskeykeyLeave'
+step "the node leaves" 'press Leave && dialog_closes && has_row quorum "not a cluster disk–––Join" && lacks "[aria-label^=Fence]"'
+step "the node joins again" 'press "Join: quorum" && see dialog && press Join && dialog_closes &&
+	press "Join: data" && see dialog && press Join && dialog_closes && has_row data joinedyeskeykeyLeave'
 
-step "a stale key is marked, with the command that removes it" 'on a ctl node set --nodes 1=alpha &&
-	has_row data "joinedyeskeystale keyLeave" && see ".alert code" "pr fence 2 --all"'
+step "the key of an unlisted node is marked" 'on a ctl node set --nodes 1=alpha &&
+	has_row data "joinedyeskeyunlisted keyLeave" && see .alert "not in the node list"'
 on a ctl node set --nodes 1=alpha,2=beta >/dev/null
 step "Fence names its consequence" 'press "Fence: beta" && see dialog "beta.*loses access.*data.*reboot"'
 step "Enter cancels it" 'type_keys "$key_enter" && dialog_closes && writes b 12'
 step "the other node is fenced" 'press "Fence: beta" && see dialog && press Fence && dialog_closes &&
-	has_row data "joinedyeskeyfencedLeave" && see "[data-node=\"2\"]" "not a member"'
+	has_row data "joinedyeskeyno keyLeave" && see "[data-node=\"2\"]" "not a member"'
 cannot_write "it cannot write" b 12
 
 step "a fence of this node is shown" 'reaches b fenced 11 12 && on b pr unfence --all --without-reboot && on b pr fence alpha --all &&

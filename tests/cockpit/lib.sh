@@ -42,8 +42,9 @@ start_cockpit() { # [USER]
 	local user=${1:-root}
 	[ -z "${cockpit_pid:-}" ] || end_spawned "$cockpit_pid"
 	mkdir -p /run/share/cockpit && cp -rT "$cockpit_page" /run/share/cockpit/pathd && reserve_port || return
+	cp "$scenario_build/tools/pathctl" /run/share/ # the user may have no access to the build directory
 	spawn cockpit.log setpriv --reuid "$user" --regid "$(id -g "$user")" --clear-groups \
-		env HOME=/run/share XDG_DATA_DIRS=/run/share:/usr/share XDG_RUNTIME_DIR="$(mktemp -d)" \
+		env HOME=/run/share PATH="/run/share:$PATH" XDG_DATA_DIRS=/run/share:/usr/share XDG_RUNTIME_DIR="$(mktemp -d)" \
 		/usr/lib/cockpit/cockpit-ws --no-tls --address 127.0.0.1 --port "$port" --local-session cockpit-bridge
 	cockpit_pid=$spawned cockpit_url=http://127.0.0.1:$port
 	wait_until 10 listens "$port" && open_page

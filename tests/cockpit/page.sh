@@ -109,15 +109,13 @@ step "a killed daemon is reported" 'see "#stopped"'
 start_pathd - <<CONF
 [daemon]
 allow-unprivileged-status = yes
-[map]
-reservation = yes
 [reservation]
-use = yes
 cluster-id = aabbccccbbaa
 node-id = 7
 CONF
 step "the page reconnects after a restart" 'press Overview && see "[data-map=$map][data-state=ok]"'
-step "a reservation key is shown with its node" 'press Reservations && see tr "$(query .key node show)7this node"'
+step "a reservation key is shown with its node" 'ctl node set --nodes 7=seven && ctl pr join "$map" &&
+	press Reservations && press "Details: $map" && see tr "$(query .key node show)7seven"'
 
 # ---- untrusted names ----
 

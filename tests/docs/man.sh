@@ -44,8 +44,8 @@ for option in $(sed -E 's/(pathctl|blockdev) .*//' "$source/docs/man/pathd.8" | 
 done
 
 # Every state that `pathctl pr status` can print must be documented.
-for state in off $(sed -n 's/.*\[DSM_RESERVATION_STATE_[A-Z_]*\] = "\(.*\)",/\1/p' "$source/dsm/pr/lun/reservation.c" | grep . || echo none); do
-	if sed -n '/^\.SH STATES AND RESULTS/,$p' "$source/docs/man/pathd-cluster.7" | tr -d '\\' | grep -qE "^\.BR? (\S+ \"(, | \()\" )?$state\b" &&
+for state in $(sed -n 's/.*\[DSM_DISK_[A-Z_]*\] = "\(.*\)",/\1/p' "$source/dsm/pr/cluster-disk.c" | grep . || echo none); do
+	if sed -n '/^\.SH STATES/,$p' "$source/docs/man/pathd-cluster.7" | tr -d '\\' | grep -qE "^\.BR? (\S+ \"(, | \()\" )?$state\b" &&
 		grep -q "^#   $state:" "$source/include/org.pathd.varlink"; then
 		echo "ok pathd-cluster(7) and the API explain the state $state"
 	else

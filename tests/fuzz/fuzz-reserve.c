@@ -27,14 +27,11 @@ static void check_keys(const uint8_t *data, size_t size)
 static void check_reservation(const uint8_t *data, size_t size)
 {
 	struct scsi_pr_reservation reservation;
-	enum scsi_pr_type type;
 
 	if (scsi_pr_reservation_decode(data, size, &reservation) < 0)
 		return;
-	if (reservation.type != SCSI_PR_TYPE_NONE) {
-		assert(scsi_pr_type_parse(scsi_pr_type_name(reservation.type), &type) == 0);
-		assert(type == reservation.type);
-	}
+	if (reservation.type != SCSI_PR_TYPE_NONE)
+		assert(strcmp(scsi_pr_type_name(reservation.type), "none") != 0);
 	if (reservation.type == SCSI_PR_TYPE_NONE || scsi_pr_type_all_hold(reservation.type))
 		assert(reservation.key == 0);
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Runs a model checker on more schedules than its unit test does.
-# Usage: model.sh reservation|cluster|caller-key BUILD SCHEDULES
+# Usage: model.sh cluster|caller-key BUILD SCHEDULES
 set -o pipefail
 "$2/tests/unit/dsm/test-dsm-$1-model" "$3" | sed -E 's/^(ok|not ok) [0-9]+ - /\1 /'

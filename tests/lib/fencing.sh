@@ -4,20 +4,22 @@
 . "$(dirname "${BASH_SOURCE[0]}")/reservations.sh"
 . "$(dirname "${BASH_SOURCE[0]}")/nodes.sh"
 needs jq qemu-io tgtd
-printf '1 a\n2 b\n3 c\n' >"$work/nodes"
+node_list=${node_list-1=a,2=b}
 
 # ---- nodes ----
 
+# The agent uses the node list of NODE, unless $work/nodes exists. $power_timeout limits the action.
 agent() { # NODE ACTION [OTHER-NODE]
-	"$scenario_build/tools/fence_pathd" --socket="$work/$1/run/pathd.sock" --nodes="$work/nodes" \
-		--action="$2" ${3:+--plug="$3"}
+	local nodes=$work/nodes
+	[ -e "$nodes" ] || nodes=$work/$1/nodes
+	"$scenario_build/tools/fence_pathd" --socket="$work/$1/run/pathd.sock" --nodes="$nodes" \
+		--action="$2" ${3:+--plug="$3"} ${power_timeout:+--power-timeout="$power_timeout"}
 }
 node_log_in() { # NODE ARRAY [PORT]: logs in persistently, by default to the array's own portal
 	local portal="portal_$2"
 	on "$1" ctl login "iqn.2026-01.org.example:$2" --no-discovery --persistent \
 		--portal "127.0.0.1:${3:-${!portal##*:}}" >>"$work/login.log" 2>&1
 }
-set_arbiter() { echo "arbiter = $2" >>"$work/$1/pathd.conf" && on "$1" ctl reload; } # NODE WWID
 # Starts the daemon of a stopped node as after a reboot: with a new boot ID and an empty run directory.
 boot_node() { # NODE
 	local directory=$work/$1
@@ -34,7 +36,7 @@ return_node() { # NODE: what the watchdog and the cluster manager do with a fenc
 	reboot_node "$1"
 	check "node $1 is unfenced after a reboot" agent "$1" on "$1" || exit
 }
-unfence_now() { on "$1" pr unfence --all --without-reboot; } # NODE
+unfence_now() { on "$1" pr unfence --without-reboot; } # NODE
 watchdog() { # NODE
 	PATHD_SOCKET=$work/$1/run/pathd.sock PATH=$scenario_build/tools:$PATH \
 		sh "$(dirname "${BASH_SOURCE[0]}")/../../tools/cluster/watchdog/pathd_check"
@@ -69,29 +71,51 @@ reaches() { # NODE STATE LUN…: waits for that state
 	return 1
 }
 has_map() { [ -n "$(map_of "$1" "$2")" ]; } # NODE LUN
-join_luns() { # NODE LUN…: makes them cluster disks
-	local lun
+join_luns() { # NODE LUN…: makes them cluster disks of NODE
+	local lun maps=()
 	for lun in "${@:2}"; do
 		wait_until 3 has_map "$1" "$lun"
-		check "LUN $lun becomes a cluster disk" on "$1" pr join "$(map_of "$1" "$lun")" || exit
+		maps+=("$(map_of "$1" "$lun")")
 	done
+	check "node $1 joins LUN ${*:2}" on "$1" pr join "${maps[@]}" || exit
 }
 # Prints the IDs of the nodes that are registered on a reserved LUN, as NODE has last read them.
 nodes_on() { lun_query "$1" "$2" 'select(.type | test("exclusive")) | [.keys[].node] | sort | join(" ")'; } # NODE LUN
 has_nodes() { [ "$(nodes_on "$1" "$2")" = "$3" ]; } # NODE LUN IDS
 reread_nodes_on() { # NODE LUN
-	on "$1" pr verify "$(map_of "$1" "$2")" >/dev/null 2>&1
+	on "$1" pr status "$(map_of "$1" "$2")" >/dev/null 2>&1
 	nodes_on "$1" "$2"
 }
+# Prints the node ID of each key, or "none". It reads the LUN, which need not be a cluster disk or reserved.
+keys_on() { # NODE LUN
+	local keys
+	keys=$(on "$1" persist -i -k "$(map_of "$1" "$2")") || return
+	grep -oP '^\s+0x[0-9a-f]*\K[0-9a-f]{4}$' <<<"$keys" | sed 's/^0*//' | sort -u | xargs | grep . || echo none
+}
+persist() { PATHD_SOCKET=$pathd_run/pathd.sock "$scenario_build/tools/pathd-mpathpersist" "$@"; } # OPTION…: use it with `on`
 has_sessions() { [ "$(on "$1" sessions_up)" = "$2" ]; } # NODE COUNT
 
 # ---- I/O ----
 
-lun_io() { timeout 60 qemu-io -f raw -c "$3" "$(on "$1" uri "$(map_of "$1" "$2")")"; } # NODE LUN QEMU-IO-COMMAND
-writes() { lun_io "$1" "$2" "write -P ${3:-17} 0 4k"; }                                # NODE LUN [PATTERN]
+# After a boot, a map gets its socket only when its paths have been checked.
+lun_io() { # NODE LUN QEMU-IO-COMMAND
+	local uri
+	uri=$(on "$1" uri "$(map_of "$1" "$2")")
+	wait_until 3 test -S "${uri#*=}" && timeout 60 qemu-io -f raw -c "$3" "$uri"
+}
+writes() { lun_io "$1" "$2" "write -P ${3:-17} 0 4k"; } # NODE LUN [PATTERN]
 cannot_write() { fatal_on_success refused "$1" "not permitted|ermission|failed" 1 writes "$2" "$3" 255; } # NAME NODE LUN
 has_client() { [ "$(on "$1" map_field "$(map_of "$1" "$2")" stats.clients)" -gt 0 ]; } # NODE LUN
 start_user() { # NODE LUN: sets $spawned
+	lun_io "$1" "$2" length >/dev/null 2>&1
 	spawn user.log qemu-io -f raw -c "sleep 600000" "$(on "$1" uri "$(map_of "$1" "$2")")"
 	wait_until 3 has_client "$@"
 }
+has_queued() { [ "$(on "$1" map_field "$(map_of "$1" "$2")" stats.queued)" -gt 0 ]; } # NODE LUN
+
+# ---- the scripted target ----
+
+scripted_lun() { # IDENTITY: prints the last two digits of its WWID
+	(cd "$targets_source/scripted" && python3 -Bc 'import scsi, sys; print(scsi.designator(sys.argv[1]).hex()[-2:])' "$1")
+}
+scripted_keys() { scripted keys "$1" | grep -oP 'nodes=\K\S*'; } # LUN-NUMBER: prints the node ID of each registration

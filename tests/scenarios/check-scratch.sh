@@ -49,8 +49,8 @@ test_profile() { # PROFILE FINDINGS FENCE [OPTION...]
 
 test_profiles() {
 	test_profile scst "identity not-unique" "ok: preempt-and-abort"
-	test_profile spdk "identity not-unique, reservations inherits-keys, registration per-login, fencing no-fence, write-drain failed" \
-		"problem: no-fence"
+	test_profile spdk "identity not-unique, reservations inherits-keys, registration per-login, fencing no-join, write-drain failed" \
+		"problem: no-join"
 	scripted unset write_ms >&2
 	run_trial
 	equals "spdk: fast writes do not hide the known defect" "$(result_of write-drain)" "warning: inconclusive"
@@ -192,8 +192,7 @@ test_targets() {
 	check "istgt: login" attach "${istgt_ports[@]}" || exit 1
 	check_target "$istgt_iqn" --scratch-lun 0 >/dev/null
 	check "istgt: the results equal the documentation" matches_table istgt
-	equals "istgt: the failures of the leave and the second join name the target" \
-		"$(grep -oE 'target (has not removed them|confuses the keys of different nodes; to accept)' "$work/report.txt" | sort -u | wc -l)" 2
+	check "istgt: the refused join names the target" grep "target confuses the keys" "$work/report.txt"
 	equals "istgt: the host's sessions were not disconnected" "$(ctl session list --json | jq -c '[.sessions[].logins]')" "[1,1]"
 	intact check "istgt: the test data is removed" cmp -n $((64 << 20)) "$work/istgt.img" /dev/zero
 }

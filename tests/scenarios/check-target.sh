@@ -82,17 +82,14 @@ equals "weak identifier: the refused path is not read" "$(results_of identity la
 end_pathd
 rm -rf "$work/state"
 start_pathd - <<CONF
-[map]
-reservation = yes
 [reservation]
-use = yes
 cluster-id = 0123456789ab
 node-id = 1
 CONF
 attach_target=$iqn
 dd if=/dev/zero of="$work/tgt.img" bs=4k count=1 conv=notrunc status=none
 check "managed: login" attach "${tgt_ports[@]}" --user chap-user --secret-file "$work/secret" || exit 1
-check "managed: the node joins" wait_until 10 ctl pr verify "$map"
+check "managed: the node joins" eval 'ctl node set --nodes 1=a && ctl pr join "$map"'
 check_target "$iqn" --scratch-lun 1 >/dev/null
 equals "managed: the daemon's reservation state is reported" "$(result_of reservations)" "ok: in-use"
 equals "managed: the LUN is not used as a scratch LUN" "$(result_of scratch-lun)" "problem: not-scratch"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests behaviours of SCST, SPDK and jSCSI: their READ FULL STATUS, their default identifiers, and a missing
-# underflow bit. Also tests targets that ignore a reservation command.
+# Tests behaviours of SCST, SPDK and jSCSI: their registrations after a login, their default identifiers, and a
+# missing underflow bit. Also tests targets that ignore a reservation command.
 set -u
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/scripted.bash"
@@ -19,24 +19,18 @@ add_server() { # NAME OPTION...: sets $map; earlier servers keep running
 	check "$1: the LUN gets its own map with two paths" wait_until 20 has_new_map || exit 1
 }
 
-# Without the configuration, a failed join would be undone.
-add_cluster_disk() { # NAME SCRIPT-KEY
-	add_server "$1" --lun "0=$1,1048576" --set reservations=standard --set "product=$1" --set "$2=true"
-	printf '[device "*/%s"]\nreservation = yes\n' "$1" >>"$work/pathd.conf" && ctl reload >&2
-}
+add_faulty_server() { add_server "$1" --lun "0=$1,1048576" --set reservations=standard --set "$2=true"; } # NAME SCRIPT-KEY
 count_commands() { scripted counts | grep -oP "'out$1': \K\d+"; } # SERVICE-ACTION
-check_one_problem() { # NAME
-	equals "$1: the map has one problem" \
-		"$(ctl status --json | jq -r --arg map "$map" '.problems[] | select(tostring | contains($map)).cause')" reservation-command-failed
-}
 
+echo "1 a" >"$work/nodes"
 start_pathd - <<CONF
 [map]
 policy = round-robin
 [reservation]
-use = yes
 cluster-id = aabbccccbbaa
 node-id = 1
+[device "INTEL/*"]
+quirks = isolates-keys
 CONF
 
 for profile in scst spdk; do
@@ -57,16 +51,15 @@ done
 add_server no-underflow-bit --set no_underflow=true
 check "no-underflow-bit: the map accepts writes" writes
 
-add_cluster_disk ignored-reserve ignore_reserve
-refused "ignored-reserve: the join fails" "ignores RESERVE" 0 eval '! ctl pr join "$map"'
+add_faulty_server ignored-reserve ignore_reserve
+refused "ignored-reserve: the join fails" "no reservation after RESERVE" 0 eval '! ctl pr join "$map"'
 at_most "ignored-reserve: RESERVE commands" "$(count_commands 1)" 50
-check_one_problem ignored-reserve
+check "ignored-reserve: the status has the problem" wait_until 2 has_problem reservation-pending
 scripted unset ignore_reserve >&2
 check "ignored-reserve: the join succeeds after a repair" ctl pr join "$map"
-equals "ignored-reserve: the status no longer has the problem" "$(problem_count reservation-command-failed)" 0
+equals "ignored-reserve: the status no longer has the problem" "$(problem_count reservation-pending)" 0
 
-printf '[reservation]\narbiter = %s\n' "$(map_field "$map" wwid)" >>"$work/pathd.conf" && ctl reload >&2
-add_cluster_disk ignored-register ignore_register
-refused "ignored-register: the join fails" "accepts REGISTER" 0 eval '! ctl pr join "$map"'
+add_faulty_server ignored-register ignore_register
+refused "ignored-register: the join fails" "key" 0 eval '! ctl pr join "$map"'
 at_most "ignored-register: REGISTER commands" "$(count_commands 0)" 50
-check_one_problem ignored-register
+equals "ignored-register: the map is no cluster disk" "$(ctl pr status "$map" --json | jq -r '.reservations[0].state')" off

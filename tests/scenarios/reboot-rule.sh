@@ -1,92 +1,116 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A node that may have been fenced during this boot stays out until it reboots, and the watchdog script
-# fails in exactly those states. LUN 11 is the arbiter; 21 and 22 are plain LUNs of a second array at first.
+# A node that has lost a key during this boot stays out until it reboots, and the watchdog script fails in exactly that
+# state. LUNs 11 and 21 are cluster disks on two arrays, and 12 stays a plain LUN.
 . "$(dirname "$0")/lib.sh" "$1"
 . "$(dirname "$0")/../lib/fencing.sh"
 needs_reboots
+node_list=1=a,2=b,3=c
 
-must_reboot() { # CASE NODE REASON
-	refused "$1: the agent refuses to unfence node $2" "must reboot.*$3" 1 agent "$2" on "$2"
+must_reboot() { # CASE NODE
+	for lun in 11 21; do
+		cannot_write "$1: node $2 cannot write to LUN $lun" "$2" $lun
+	done
+	refused "$1: the agent refuses to unfence node $2" "must reboot" 1 agent "$2" on "$2"
+	exits "$1: --force does not override that" 3 on "$2" pr unfence --force
 	exits "$1: the watchdog restarts node $2" 128 watchdog "$2"
-	check "$1: status names the remedy" on "$2" json_matches 0 'any(.problems[]; .hint | test("reboot.*pr unfence"))' ctl status
 }
 returns() { # CASE NODE
-	return_node "$2"
-	exits "$1: the watchdog then spares it" 0 watchdog "$2"
+	reboot_node "$2"
+	check "$1: node $2 waits for an unfence after its reboot" reaches "$2" unregistered "${3:-11}"
+	exits "$1: the watchdog spares node $2" 0 watchdog "$2"
+	check "$1: node $2 is unfenced" agent "$2" on "$2" || exit
+	check "$1: node $2 writes to both LUNs" eval "writes $2 11 && writes $2 21"
 }
-arbiter=$(tgt_wwid 11)
-start_array one 1 1
-start_array two 2 2
-start_node a 1
-start_node b 2
-for node in a b; do
+
+start_array one 2 1
+start_array two 1 2
+id=0
+for node in a b c; do
+	start_node $node $((++id))
 	node_log_in $node one
 	node_log_in $node two
-	check "node $node is a member" reaches $node joined 11 || exit
+	check "node $node has its maps" reaches $node off 11 12 21 || exit
 done
-check "unfencing a member succeeds" agent b on b
+join_luns a 11 21
 
-check "left: node b leaves" on b pr leave --all
-exits "left: the watchdog spares it" 0 watchdog b
-check "left: it joins again" on b pr join --all
+# ---- the nodes are fenced before their first join ----
+
+start_user b 12
+start_user b 21
+user=$spawned
+check "first join: node a fences node b" agent a off b
+cannot_write "first join: node b cannot write" b 21
+refused "first join: it does not readmit the old user" "may have been fenced.*NBD client" 1 on b pr join "$(map_of b 11)" "$(map_of b 21)"
+refused "first join: nor does an unfence" "may have been fenced.*NBD client" 1 agent b on b
+cannot_write "first join: node b still cannot write" b 21
+exits "first join: the watchdog spares node b" 0 watchdog b
+end_spawned "$user" KILL
+check "first join: node b is unfenced when that user has stopped" agent b on b
+check "first join: node b can write" writes b 21
+start_user c 21
+check "first join: an administrator can override the refusal" on c pr join "$(map_of c 11)" "$(map_of c 21)" --without-reboot
+check "first join: node c can write" writes c 21
+check "a leave with --force accepts a map that is in use" on c pr leave --all --force
+cannot_write "node c cannot write after that" c 21
+refused "a join does not readmit its old user" "NBD client" 1 on c pr join "$(map_of c 21)"
+end_node c KILL
+
+# ---- node b is fenced with a user ----
+
+check "unfencing a member succeeds" agent b on b
 start_user b 11
 user=$spawned
-check "forced leave: node b leaves in spite of a user" on b pr leave --all --force
+check "in use: node a fences node b" agent a off b
+must_reboot "in use" b
+check "in use: an event reports the fence" on b has_event node-fenced
+check "in use: node b still writes to a plain LUN" writes b 12
 end_spawned "$user" KILL
 end_node b KILL
 start_node b 2
-must_reboot "forced leave" b "in use"
-exits "forced leave: a join fails too" 3 on b pr join --all
-returns "forced leave" b
+check "restarted daemon: node b is still fenced" reaches b fenced 11 21
+must_reboot "restarted daemon" b
 
-check "unnoticed disk: node b has the plain LUN" reaches b off 21
-kill -STOP "$pid_b"
-join_luns a 21
-check "unnoticed disk: node a fences node b" agent a off b
-kill -STOP "$pid_two"
-kill -CONT "$pid_b"
-must_reboot "unnoticed disk" b fenced
-kill -CONT "$pid_two"
-refused "unnoticed disk: --force does not override a fence" "must reboot" 1 \
-	on b pr unfence --all --force
-check "unnoticed disk: node b notices the new cluster disk" reaches b fenced 11 21
+# ---- node b is fenced while its daemon is stopped ----
 
-reboot_node b
-check "earlier boot: node b waits for an unfence" reaches b unregistered 11 21
-exits "earlier boot: the watchdog spares it" 0 watchdog b
-check "added disk: node b writes to a plain LUN" wait_until 3 writes b 22
-kill -STOP "$pid_two"
-refused "added disk: an unreadable plain LUN prevents the unfence" "may have become a cluster disk" 5 on b pr unfence --all
-exits "added disk: that needs no reboot" 0 watchdog b
-kill -CONT "$pid_two"
-join_luns a 22
-must_reboot "added disk" b "became a cluster disk"
-returns "added disk" b
+check "the override unfences node b" unfence_now b
+exits "the watchdog then spares it" 0 watchdog b
+end_nodes b
+check "stopped daemon: node a fences node b" agent a off b
+start_node b 2
+check "stopped daemon: node b detects the fence" reaches b fenced 11 21
+must_reboot "stopped daemon" b
+returns "stopped daemon" b
 
-restart_array one 1 1
+# ---- one array loses its keys ----
+
+restart_array two 1 2
 for node in a b; do
-	check "keys lost: the idle node $node detects it" reaches $node lost 11
-	must_reboot "keys lost" $node "lost its key"
+	check "keys lost: the idle node $node detects it" reaches $node fenced 11 21
+	must_reboot "keys lost" $node
 done
-reboot_node a
-agent a on a >"$work/unfence.log" 2>&1 & # it waits for node b, which still has keys on the second array
-unfence=$!
-returns "keys lost" b
-wait $unfence
-equals "keys lost: node a is unfenced after a reboot" $? 0
-end_node a KILL
-check "keys lost: node b can then fence node a" agent b off a
-check "keys lost: and take over" writes b 11
+exits "keys lost: a node without its keys cannot fence" 3 on a pr fence b
+for node in a b; do returns "keys lost" $node 21; done
+for node in a b; do
+	check "keys lost: monitor succeeds on node $node" agent $node monitor
+	exits "keys lost: one reboot of node $node is enough" 0 watchdog $node
+done
 
-boot_node a
-check "replaced: node a returns" agent a on a
+# ---- both arrays lose their keys before the fenced node has detected the fence ----
+
+kill -STOP "$pid_b"
+check "unnoticed: node a fences node b" agent a off b
+restart_array one 2 1
+restart_array two 1 2
+kill -CONT "$pid_b"
+check "unnoticed: node b detects the loss" reaches b fenced 11 21
+must_reboot unnoticed b
+reboot_node b
+check "unnoticed: node b waits for an unfence" reaches b unregistered 11 21
+cannot_write "unnoticed: node b does not write to a LUN without a reservation" b 11
+exits "unnoticed: a join does not readmit it" 4 on b pr join --all
+end_node b KILL
+returns unnoticed a
+check "unnoticed: node a can fence the dead node" agent a off b
+equals "unnoticed: both LUNs are reserved for node a" "$(nodes_on a 11), $(nodes_on a 21)" "1, 1"
 end_nodes a
-start_node c 1
-node_log_in c one
-check "replaced: a new host with its ID stays out" reaches c duplicate-id 11
-exits "replaced: the watchdog spares that host" 0 watchdog c
-check "replaced: node b fences the ID" agent b off a
-check "replaced: the new host is unfenced" agent c on a
-check "replaced: it can write" writes c 11
-end_nodes b c

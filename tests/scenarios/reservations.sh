@@ -1,116 +1,139 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests two cluster nodes on one tgt LUN, which is also the arbiter: registration on every path, the
-# reservation, fencing, being fenced and leaving. tgt drops a registration with its session and does not
-# support PREEMPT AND ABORT.
+# Two cluster nodes have two paths each to one tgt LUN: reconnects, restarts, fences and a leave. On tgt, a registration
+# stays in the list but does not apply to the next login, and PREEMPT AND ABORT is not supported.
 . "$(dirname "$0")/lib.sh" "$1"
-. "$(dirname "$0")/../lib/reservations.sh"
-. "$(dirname "$0")/../lib/nodes.sh"
-needs jq qemu-io
+. "$(dirname "$0")/../lib/fencing.sh"
+needs fio
+needs_reboots
 
-zero() { timeout 30 qemu-io -f raw -c "write -z 1M 4k" "$(uri "$map")"; }
-write() { timeout 30 qemu-io -f raw -c "write -P ${1:-17} 1M 4k" "$(uri "$map")"; }
+registrations() { on "$1" persist -i -k "$map" | grep -c "0xaabbccccbbaa000$2"; } # NODE ID
+has_both_paths() { on "$1" has_registered 2 && on "$1" has_usable "$map" 2; }      # NODE
+reconnect_a() {
+	proxy all down >/dev/null && wait_until 3 has_sessions a 0 && proxy all pass >/dev/null && wait_until 3 has_both_paths a
+}
 
 start_tgtd 2 || exit 1
-truncate -s 64M "$work/disk"
-tgt_target 1 "$iqn"
+truncate -s 128M "$work/disk"
+tgt_target 1 iqn.2026-01.org.example:one
 tgt_lun 1 1 "$work/disk" 512 11
-
-arbiter=$(tgt_wwid 11)
-
-# ---- joining ----
-
-start_node a 1
-check "node a logs in" on a attach "${tgt_ports[@]}"
-map=$(on a maps | head -1)
-check "node a joins automatically" on a wait_until 10 is_state joined
-check "node a is registered on both paths" on a wait_until 10 has_registered 2
-equals "the key consists of the cluster ID and the node ID" "$(on a keys)" aabbccccbbaa0001
-equals "node show prints the key" "$(on a ctl node show | grep -oP 'reservation key \K\w+')" aabbccccbbaa0001
-check "node a can write" on a write
+start_proxy "${tgt_ports[@]}" || exit 1
 start_node b 2
-check "node b logs in" on b attach "${tgt_ports[@]}"
-check "node b joins" on b wait_until 10 is_state joined
-check "node a sees both keys" on a wait_until 10 has_keys aabbccccbbaa0001 aabbccccbbaa0002
-check "node b can write" on b write 34
+start_node a 1
+for i in 0 1; do
+	node_log_in a one "${proxy_ports[i]}"
+	node_log_in b one "${tgt_ports[i]}"
+done
+join_luns b 11
+join_luns a 11
+map=$(map_of a 11)
+equals "the key consists of the cluster ID and the node ID" "$(on a keys)" "aabbccccbbaa0002 aabbccccbbaa0001"
+equals "node show prints the key" "$(on a ctl node show | grep -oP 'reservation key \K\w+')" aabbccccbbaa0001
+for node in a b; do
+	check "node $node is registered on both paths" wait_until 3 has_both_paths $node
+	check "node $node can write" writes $node 11
+done
 
-# ---- a path recovers ----
+# ---- node a holds the reservation, and needs no command to keep its access ----
 
-session=$(on a ctl session list --json | jq -r '.sessions[0].id')
-check "reconnect: a session is dropped" on a ctl session drop "$session"
-check "reconnect: the path is registered again" on a wait_until 10 has_registered 2
-check "reconnect: node a is still joined" on a is_state joined
-
-# ---- fencing ----
-
-exits "a node cannot fence itself" 1 on b pr fence 2 --all
-exits "node b fences node a" 0 on b pr fence 1 --all
-check "node a detects that it is fenced" on a wait_until 5 is_state fenced
-check "the fenced node reports no path as registered" on a has_registered 0
-fatal_on_success refused "writes fail on the fenced node" "not permitted|ermission|failed" 1 on a write 51
-fatal_on_success refused "write zeroes fails on the fenced node, although tgt would allow it" "not permitted|ermission|failed" 1 on a zero
-exits "pr verify exits with status 3 on the fenced node" 3 on a pr verify --all
-exits "a fenced node cannot fence another node" 3 on a pr fence 2 --all
-exits "fencing an already fenced node succeeds" 0 on b pr fence 1 --all
-check "node b can write after the fence" on b write 68
-on a ctl session drop "$session" >/dev/null
-sleep 2
-check "a reconnect does not register the fenced node" on b has_keys aabbccccbbaa0002
+equals "node a holds the reservation" "$(on a pr_field holder)" aabbccccbbaa0001
+on a start_traffic 600
+for round in 1 2; do
+	check "reconnect $round: both paths are registered again" reconnect_a
+	check "reconnect $round: I/O continues" on a eval 'mark_traffic && wait_until 3 traffic_runs'
+done
+on a stop_traffic "the reconnects cause no I/O error"
 end_node a KILL
 start_node a 1
-check "the fenced node logs in after a crash" on a ctl login "$iqn"
-check "node a is still fenced after a crash" on a wait_until 10 is_state fenced
-check "node a registers no key after a crash" on b has_keys aabbccccbbaa0002
-exits "pr join fails on the fenced node" 3 on a pr join --all
-exits "pr unfence succeeds on the fenced node" 0 on a pr unfence --all --without-reboot
-check "node a can write after pr unfence" on a write 85
+check "restart: both paths are registered again" wait_until 3 has_both_paths a
+check "restart: node a can write" writes a 11
+reboot_node a
+check "reboot: both paths are registered again" wait_until 3 has_both_paths a
+check "reboot: node a can write" writes a 11
 
-# ---- leaving, and ownership of the LUN ----
+# ---- the holder is fenced ----
 
-exits "pr leave succeeds" 0 on a pr leave --all
-check "pr leave removes the key" on b wait_until 10 has_keys aabbccccbbaa0002
-fatal_on_success refused "writes fail after pr leave" "not permitted|ermission|failed" 1 on a write 51
-exits "pr join succeeds after pr leave" 0 on a pr join --all
-exits "node a cannot release the reservation of node b" 8 on a pr release "$map"
-cluster=112233445566 start_node c 1
-on c attach "${tgt_ports[@]}" >/dev/null
-exits "a node of another cluster does not join" 6 on c pr status
-check "a node of another cluster leaves no key" on b wait_until 5 has_keys aabbccccbbaa0001 aabbccccbbaa0002
-start_node d 2
-on d attach "${tgt_ports[@]}" >/dev/null
-exits "a node with a duplicate ID does not join" 6 on d pr status
+exits "a node cannot fence itself" 1 on b pr fence b
+check "node b fences node a" on b pr fence a
+cannot_write "writes fail on the fenced node" a 11
+fatal_on_success refused "write zeroes fails too, although tgt would allow it" "not permitted|ermission|failed" 1 \
+	lun_io a 11 "write -z 1M 4k"
+check "node a detects the fence" reaches a fenced 11
+check "it reports no path as registered" on a has_registered 0
+equals "the LUN stays reserved for node b" "$(reread_nodes_on b 11)" 2
+for command in verify "fence b" "join --all" unfence "leave --all --force" "clear --all --force"; do
+	exits "pr $command exits with status 3 on the fenced node" 3 on a pr $command
+done
+check "a repeated fence succeeds" on b pr fence a
+check "node b can write" writes b 11
+proxy all reset >/dev/null
+wait_until 3 eval 'on a ctl session list --json | jq -e "all(.sessions[]; .drops > 0 and .state == \"up\")"'
+cannot_write "a reconnect does not readmit node a" a 11
+reboot_node a
+check "a reboot does not readmit it" reaches a unregistered 11
+cannot_write "it cannot write after the reboot" a 11
+exits "pr verify then exits with status 4" 4 on a pr verify
+exits "pr join does not end the fence" 4 on a pr join --all
+equals "node a has registered no key" "$(keys_on b 11)" 2
+check "pr unfence ends the fence" on a pr unfence
+check "node a can write again" writes a 11
 
-end_node c
-end_node d
+# ---- a leave removes the registrations of old logins, and of a path that is down ----
 
-# ---- the LUN loses all registrations ----
+check "leave: node a reconnects" reconnect_a
+at_least "leave: tgt lists the registrations of the old logins" "$(registrations b 1)" 4
+proxy p1 down >/dev/null
+wait_until 3 has_sessions a 1
+check "leave: node a leaves with one path" on a pr leave --all
+equals "leave: none of its keys remains" "$(keys_on b 11)" 2
+proxy p1 pass >/dev/null
+wait_until 3 has_sessions a 2
+cannot_write "leave: node a cannot write" a 11
+exits "leave: the watchdog spares it" 0 watchdog a
+check "leave: node a joins again" on a pr join "$map"
+check "leave: both paths are registered" wait_until 3 has_both_paths a
+check "leave: node a can write again" writes a 11
 
-end_spawned "$tgtd_pid" KILL
-start_tgtd 2 RESTART || exit 1
-# Deny logins until the LUN exists; otherwise pathd would treat it as unmapped.
-tgt_closed 1 "$iqn"
-tgt_lun 1 1 "$work/disk" 512 11
-tgt_open 1
-check "target restart: node a detects the lost registrations" on a wait_until 20 is_state lost
-check "target restart: node b detects the lost registrations" on b wait_until 20 is_state lost
-exits "target restart: pr verify exits with status 4" 4 on a pr verify --all
-exits "target restart: pr join fails" 4 on a pr join --all
-exits "target restart: pr unfence succeeds on node a" 0 on a pr unfence --all --without-reboot
-check "target restart: node a can write" on a write 102
-exits "target restart: pr unfence succeeds on node b" 0 on b pr unfence --all --without-reboot
-check "target restart: both keys are registered" on b wait_until 10 has_keys aabbccccbbaa0001 aabbccccbbaa0002
+# ---- the paths of the fencing node reconnect ----
 
-# ---- another key ----
+proxy all down >/dev/null
+wait_until 3 has_sessions a 0
+agent a off b >"$work/fence.log" 2>&1 &
+fence=$!
+sleep 3
+proxy all pass >/dev/null
+wait $fence
+equals "a fence waits for a reconnect of all paths" $? 0
+cannot_write "node b cannot write after that fence" b 11
+return_node b
 
-sed -i 's/node-id = 1/node-id = 7/' "$work/a/pathd.conf"
-kill -HUP "$pid_a"
-check "a new node-id does not change the key before pr rekey" on a wait_until 5 eval \
-	'pr status | grep -q "rekey" && has_keys aabbccccbbaa0001 aabbccccbbaa0002'
-exits "pr rekey succeeds" 0 on a pr rekey --all
-check "pr rekey replaces the old key" on b wait_until 5 has_keys aabbccccbbaa0002 aabbccccbbaa0007
-check "node a can write after pr rekey" on a write 119
-exits "pr clear requires --force" 1 on b pr clear "$map"
-exits "pr clear --force succeeds" 0 on b pr clear --force "$map"
-check "pr clear removes all keys" on a wait_until 5 has_keys
-end_node a
-end_node b
+# ---- the victim has more registrations than READ KEYS returns ----
+
+end_node b KILL
+check "many keys: node b registers through 1,030 logins" python3 - "$targets_source/scripted" "${tgt_ports[0]}" <<-'PYTHON'
+import socket, struct, sys
+sys.dont_write_bytecode = True
+sys.path.insert(0, sys.argv[1])
+import wire
+
+def exchange(stream, header, data):
+    stream.write(header[:5] + len(data).to_bytes(3, "big") + header[8:].ljust(40, b"\0") + data + bytes(-len(data) % 4))
+    stream.flush()
+    response = stream.read(48)
+    stream.read((int.from_bytes(response[5:8], "big") + 3) & ~3)
+    return response
+
+keys = wire.text_of([("InitiatorName", "iqn.2026-01.org.example:b"), ("TargetName", "iqn.2026-01.org.example:one")])
+register = struct.pack(">BB5xH", 0x5F, 6, 24)  # REGISTER AND IGNORE EXISTING KEY
+for isid in range(1030):
+    with socket.create_connection(("127.0.0.1", int(sys.argv[2]))) as client, client.makefile("rwb") as stream:
+        assert exchange(stream, struct.pack(">BB6xHI", 0x43, 0x87, 0x8000, isid), keys)[36] == 0
+        # The first command gets a unit attention.
+        assert any(exchange(stream, struct.pack(">BB6xH6xIII4x", 1, 0xA1, 1, number, 24, number) + register,
+                            struct.pack(">8xQ8x", 0xAABBCCCCBBAA0002))[3] == 0 for number in range(3))
+PYTHON
+at_least "many keys: the list is full" "$(registrations a 2)" 1000
+check "many keys: node a keeps its access when it reconnects" eval 'reconnect_a && writes a 11'
+check "many keys: the fence succeeds" agent a off b
+equals "many keys: only node a is registered" "$(keys_on a 11)" 1
+end_nodes a

@@ -17,7 +17,6 @@ start_node() { # NAME ID
 	[initiator]
 	name = iqn.2026-01.org.example:$1
 	[reservation]
-	use = yes
 	cluster-id = aabbccccbbaa
 	node-id = $2
 	check-interval = 1s
@@ -32,7 +31,7 @@ end_node() { # NAME
 	end_spawned "${!pid}" TERM
 }
 scsi() { ctl scsi "$map" "$@"; }
-keys() { ctl pr status "$map" --json | jq -r '[.reservations[0].keys[] | "\(.key) \(.registrations)"] | join(" ")'; }
+keys() { ctl pr keys "$map" --json | jq -r '[.reservations[0].keys[] | "\(.key) \(.registrations)"] | join(" ")'; }
 has_keys() { [ "$(keys)" = "$*" ]; }
 io() { timeout 30 qemu-io -f raw -c "$1" "$(uri "$map")"; }
 exits() { # NAME STATUS COMMAND…
@@ -68,7 +67,7 @@ refused "reserved by a: a read of the map on b fails" "not permitted|ermission|f
 exits "reserved by a: TEST UNIT READY succeeds on b" 0 on b scsi ready
 exits "reserved by a: INQUIRY succeeds on b" 0 on b scsi inquiry
 exits "reserved by a: RELEASE on b succeeds without effect" 0 on b scsi release
-exits "reserved by a: PERSISTENT RESERVE OUT on b returns RESERVATION CONFLICT" 8 on b scsi --force cdb 5f060000000000001800
+refused "a third-party RESERVE is rejected" "[Ii]nvalid field|24" 1 on b scsi cdb 161000000000
 check "reserved by a: a can still read its data" on a io "read -P 34 1M 4k"
 exits "RELEASE succeeds on a" 0 on a scsi release
 check "RELEASE removes the key" on b wait_until 5 has_keys
@@ -80,11 +79,9 @@ exits "reserved by b: RESERVE on a returns RESERVATION CONFLICT" 8 on a scsi res
 
 exits "a reset succeeds on a" 0 on a scsi reset
 check "after the reset: no key remains" on a wait_until 5 has_keys
-exits "after the reset: a receives a unit attention" 1 on a scsi ready
 exits "after the reset: RESERVE succeeds on a" 0 on a scsi reserve
 check "after the reset: a can write" on a io "write -P 68 1M 4k"
 fatal_on_success refused "after the reset: b cannot write" "not permitted|ermission|failed" 1 on b io "write -P 85 1M 4k"
-exits "after the reset: b receives a unit attention" 1 on b scsi ready
 exits "after the reset: RESERVE on b returns RESERVATION CONFLICT" 8 on b scsi reserve
 check "after the reset: the data written by a is intact" on a io "read -P 68 1M 4k"
 exits "after the reset: RELEASE succeeds on a" 0 on a scsi release
@@ -92,5 +89,42 @@ exits "after the reset: b can reserve the LUN again" 0 on b scsi reserve
 check "after the reset: b can write again" on b io "write -P 85 1M 4k"
 exits "after the reset: RELEASE succeeds on b" 0 on b scsi release
 check "no key remains after the last RELEASE" on a wait_until 5 has_keys
+
+# ---- races and path failures ----
+
+for round in 1 2 3 4 5; do
+	on a scsi reserve 2>/dev/null & racer=$!
+	on b scsi reserve 2>/dev/null
+	status_b=$?
+	wait $racer
+	case "$? $status_b" in
+	"0 8") owner=a other=b key=aabbccccbbaa0001 ;;
+	"8 0") owner=b other=a key=aabbccccbbaa0002 ;;
+	*) not_ok "race $round: exactly one node reserves" "b has the exit status $status_b"; break ;;
+	esac
+	check "race $round: only the owner has a key" on $owner has_keys $key 2
+	fatal_on_success refused "race $round: the other node cannot write" "not permitted|ermission|failed" 1 on $other io "write 1M 4k"
+	check "race $round: the owner releases" on $owner scsi release
+done
+check "a reserves before its paths fail" on a scsi reserve
+for session in 1 2; do
+	on a ctl session drop $session >&2
+	check "the owner writes after a reconnect of session $session" on a io "write -P 102 1M 4k"
+done
+exits "after the reconnects: RESERVE on b returns RESERVATION CONFLICT" 8 on b scsi reserve
+check "after the reconnects: the owner releases" on a scsi release
+check "after the reconnects: b reserves" on b scsi reserve
+check "after the reconnects: b releases" on b scsi release
+
+# ---- cluster disks ----
+
+on a ctl node set --nodes 1=a >&2
+refused "a SCSI-2 map cannot be joined" "scsi2" 7 on a ctl pr join "$map"
+sed -i 's/= scsi2/= auto/' "$work/a/pathd.conf"
+on a ctl reload >&2
+check "without that option, it can" on a ctl pr join "$map" --force
+before=$(on a keys)
+refused "RESERVE on a cluster disk is refused" "is a cluster disk" 1 on a scsi reserve --force
+equals "the keys are unchanged" "$(on a keys)" "$before"
 end_node a
 end_node b

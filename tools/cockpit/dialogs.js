@@ -2,7 +2,7 @@
 // The dialogs that change something. The daemon validates all input, and a dialog shows its errors. No dialog
 // sets `force`, so the daemon refuses to remove the last path of a map that is in use.
 import { button, count, fault, h, row, table, update } from "./dom.js";
-import { Failure, call, change } from "./varlink.js";
+import { Failure, call, change, runPr } from "./varlink.js";
 
 export const PERMISSION_HINT = "Select “Limited access” in the top bar to turn on administrative access, or ask an " +
 	"administrator to add you to the group pathd and log in again. Its members can remove any map.";
@@ -334,28 +334,26 @@ export const reinstatePath = reporting(path => change("ReinstatePath", { path: p
 
 // ---- reservations ----
 
-const diskList = disks => h("ul", disks.map(({ name, arbiter }) => h("li", h("strong", name), arbiter && " (arbiter)")));
+const diskList = disks => h("ul", disks.map(({ name }) => h("li", h("strong", name))));
 
-// Without `lun`, joins all cluster disks.
 export const join = lun => dialog({
-	title: lun ? `Join ${lun.name}?` : "Join the cluster?",
-	body: [h("p", "This node registers its key on ", lun ? ["the LUN ", h("code", lun.wwid)] : "all cluster disks", "."),
-		lun?.state === "off" && h("p", "The LUN becomes a cluster disk. The other nodes join it too, and hosts outside the cluster can " +
-			"then no longer write to it.")],
+	title: `Join ${lun.name}?`,
+	body: [h("p", "This node registers its key on the LUN ", h("code", lun.wwid), ", which becomes a cluster disk."),
+		h("p", "Join it on the other nodes too. When all of them have, hosts outside the cluster can no longer write to it.")],
 	action: "Join",
-	submit: () => change("ChangeReservation", { action: "join", map: lun?.wwid }),
+	submit: () => runPr("join", lun.wwid),
 });
 
 // Without `lun`, leaves all cluster disks.
 export const leave = (disks, lun) => dialog({
 	title: lun ? `Leave ${lun.name}?` : "Leave the cluster?",
-	body: [h("p", "Until it joins again, this node can no longer read or write:"), diskList(disks),
-		!lun && h("p", "It is then not a member, and cannot fence other nodes."),
+	body: [h("p", "While other nodes reserve them, this node can no longer write to:"), diskList(disks),
+		h("p", lun ? "Fences between the nodes fail until all of them have left the LUN." : "It cannot fence other nodes any more."),
 		disks.some(disk => !disk.keys.some(key => key.owner === "peer")) &&
 			h("p", h("strong", "When the last node leaves a LUN, any host can write to it, including a fenced node."))],
 	action: "Leave",
 	danger: true,
-	submit: () => change("ChangeReservation", { action: "leave", map: lun?.wwid }),
+	submit: () => runPr("leave", lun?.wwid ?? "--all"),
 });
 
 export const fence = (node, name, disks) => dialog({
@@ -365,7 +363,7 @@ export const fence = (node, name, disks) => dialog({
 			"and then unfence it on that node.")],
 	action: "Fence",
 	danger: true,
-	submit: () => change("ChangeReservation", { action: "fence", node }),
+	submit: () => runPr("fence", `${node}`),
 });
 
 export const unfence = () => dialog({
@@ -374,5 +372,5 @@ export const unfence = () => dialog({
 		"has taken over."), h("p", "If it was fenced or has lost its key since its last boot, reboot it first.")],
 	action: "Unfence",
 	danger: true,
-	submit: () => change("ChangeReservation", { action: "unfence" }),
+	submit: () => runPr("unfence"),
 });

@@ -5,7 +5,7 @@ import { badge, button, card, count, fault, h, prose, row, table } from "./dom.j
 import { Table } from "./table.js";
 import { call } from "./varlink.js";
 
-const LEVELS = { joined: "ok", off: "idle", unregistered: "idle", joining: "warning", leaving: "warning", unknown: "warning" };
+const LEVELS = { joined: "ok", off: "idle" };
 
 const isClusterDisk = lun => lun.state !== "off";
 const isReserved = lun => Boolean(lun.type) && lun.type !== "none";
@@ -16,22 +16,25 @@ const dash = () => h("span.muted", "–");
 
 // ---- the nodes ----
 
-function membership(node, arbiter) {
-	if (node.own && ["fenced", "lost"].includes(arbiter?.state))
-		return badge("danger", arbiter.state === "lost" ? "key lost" : "fenced");
-	if (arbiter?.generation === undefined)
+function membership(node, disks) {
+	const known = disks.filter(disk => disk.generation !== undefined);
+	const registered = known.filter(disk => keyOf(disk, node));
+
+	if (node.own && disks.some(disk => disk.state === "fenced"))
+		return badge("danger", "fenced");
+	if (known.length === 0)
 		return badge("idle", "membership unknown");
-	return keyOf(arbiter, node) ? badge("ok", "member") : badge("warning", "not a member");
+	if (registered.length === 0)
+		return badge("warning", "not a member");
+	return registered.length === known.length ? badge("ok", "member") : badge("warning", "lacks some keys");
 }
 
-// A node that was fenced before its last boot is unregistered, like one that has left.
 function ownActions(node, disks) {
-	const having = (...states) => disks.filter(disk => states.includes(disk.state));
 	const object = nameOf(node);
 
-	return [having("unregistered").length > 0 && button("Join", () => join(), { object }),
-		having("fenced", "lost", "unregistered").length > 0 && button("Unfence", unfence, { object }),
-		having("joined", "joining").length > 0 && button("Leave", () => leave(having("joined", "joining")), { object })];
+	if (disks.some(disk => disk.state !== "joined" && disk.was_joined))
+		return button("Unfence", unfence, { object });
+	return disks.length > 0 && button("Leave", () => leave(disks), { object });
 }
 
 // A key is the cluster ID, followed by the node ID.
@@ -39,16 +42,15 @@ const nodeKey = ({ cluster_id }, { node }) =>
 	h("div", h("span.muted", "Key "), h("code", h("span.muted", cluster_id), h("strong", node.toString(16).padStart(4, "0"))));
 
 function clusterCard(cluster, nodes, disks) {
-	const arbiter = disks.find(disk => disk.arbiter);
+	const canFence = disks.length > 0 && disks.every(disk => disk.state === "joined");
 	const actions = node => node.own ? ownActions(node, disks)
-		: arbiter?.state === "joined" && button("Fence", () => fence(node.node, nameOf(node), disks), { object: nameOf(node) });
+		: canFence && button("Fence", () => fence(node.node, nameOf(node), disks), { object: nameOf(node) });
 
 	return card("Cluster", [],
-		h("dl.cluster", h("dt", "Cluster ID"), h("dd", h("code", cluster.cluster_id)),
-			h("dt", "Arbiter"), h("dd", cluster.arbiter ? [arbiter?.name ?? "missing", " ", h("code.muted", cluster.arbiter)] : "none")),
+		h("dl.cluster", h("dt", "Cluster ID"), h("dd", h("code", cluster.cluster_id))),
 		h("ul.nodes", { "aria-label": "Nodes" }, nodes.map(node => h("li", { key: `${node.node}`, "data-node": node.node },
 			h("div", h("strong", nameOf(node)), h("span.muted", node.name && ` · node ${node.node}`, node.own && " · this node"),
-				Boolean(cluster.cluster_id) && nodeKey(cluster, node), h("div", membership(node, arbiter))),
+				Boolean(cluster.cluster_id) && nodeKey(cluster, node), h("div", membership(node, disks))),
 			h("div.actions", actions(node))))));
 }
 
@@ -61,14 +63,11 @@ function keyCell(lun, node) {
 		return dash();
 	if (lun.generation === undefined)
 		return badge("warning", "unknown");
-	if (!key && lun.fenced_nodes?.includes(node.node))
-		return badge("danger", "fenced");
-	return !key ? badge("idle", "no key") : key.stale ? badge("warning", "stale key") : badge("ok", "key");
+	return !key ? badge("idle", "no key") : node.listed ? badge("ok", "key") : badge("warning", "unlisted key");
 }
 
 const columnsFor = (nodes, luns) => [
-	{ title: "Map", value: lun => `${lun.arbiter ? 0 : isClusterDisk(lun) ? 1 : 2} ${lun.name}`,
-		cell: lun => [h("strong", lun.name), lun.arbiter && [" ", h("span.tag", "arbiter")]] },
+	{ title: "Map", value: lun => `${isClusterDisk(lun) ? 0 : 1} ${lun.name}`, cell: lun => h("strong", lun.name) },
 	{ title: "On this node", value: lun => lun.state,
 		cell: lun => badge(LEVELS[lun.state] ?? "danger", isClusterDisk(lun) ? lun.state : "not a cluster disk") },
 	{ title: "Reserved", value: lun => lun.type,
@@ -87,13 +86,12 @@ const details = lun => [
 			isReserved(lun) && (!lun.holder || lun.holder === key.key) ? "yes" : "no")), "No keys."),
 ];
 
-// This node leaves the arbiter together with the other LUNs, so that row has no button for it.
 const matrix = new Table({
 	noun: "map",
 	words: lun => [lun.name, lun.wwid, lun.state, lun.keys.map(({ key }) => key)],
 	attributes: lun => ({ "data-map": lun.name, "data-state": lun.state }),
-	actions: lun => h("div.actions", ["off", "unregistered"].includes(lun.state) ? button("Join", () => join(lun), { object: lun.name })
-		: lun.state === "joined" && !lun.arbiter && button("Leave", () => leave([lun], lun), { object: lun.name })),
+	actions: lun => h("div.actions", !lun.was_joined ? button("Join", () => join(lun), { object: lun.name })
+		: lun.state === "joined" && button("Leave", () => leave([lun], lun), { object: lun.name })),
 	details,
 });
 
@@ -108,23 +106,25 @@ function alerts({ cluster, deleted = [], reboot_reason }, disks) {
 	if (reboot_reason)
 		add("", "danger", reboot_reason, "after the reboot, select Unfence unless a cluster manager does that");
 	for (const disk of disks) {
-		if (disk.reason)
-			add(disk.name, LEVELS[disk.state] ? "warning" : "danger", disk.reason);
-		for (const { key, stale, owner_text, remove_with } of disk.keys.filter(key => key.remove_with))
-			add(disk.name, "warning", `${stale ? "stale" : "foreign"} key ${key} (${stale ?? owner_text})`, `to remove it, run \`${remove_with}\``);
+		if (disk.state === "unregistered")
+			add(disk.name, "danger", disk.reason, disk.was_joined ? "select Unfence unless a cluster manager does that" : "select Join");
+		if (disk.state === "joined" && disk.type === "none")
+			add(disk.name, "warning", "any host can write until the LUN is reserved", "join it on each listed node");
+		for (const { key, owner_text } of foreignKeys(disk))
+			add(disk.name, "warning", `fences fail because of the foreign key ${key} (${owner_text})`,
+				`to remove it, run \`pathctl pr preempt ${key} --all --force\``);
+		for (const node of cluster.nodes.filter(node => !node.listed && node.node !== cluster.node_id && keyOf(disk, node)))
+			add(disk.name, "warning", `node ${node.node} has a key, but is not in the node list`, "correct the list, or fence that node");
 	}
 	for (const name of deleted)
-		add(name, "danger", "fences fail because no target presents this cluster disk", `if it was deleted, run \`pathctl pr retire ${name} --force\``);
-	if (!cluster.arbiter)
-		add("", "warning", "fencing needs an arbiter", "choose one with `pathctl pr join MAP --arbiter`");
+		add(name, "danger", "fences fail because this cluster disk is missing", `if it was deleted, run \`pathctl pr leave ${name} --force\``);
 	return [...groups.values()].map(({ names, level, reason, hint }) =>
 		fault({ what: names.length > 3 ? count(names.length, "map") : names.join(", "), reason, hint }, level));
 }
 
-const noCluster = ({ cluster_id, node_id, nodes_source }) => h("section.empty", h("h2", "This host is not in a cluster"),
+const noCluster = () => h("section.empty", h("h2", "This host is not in a cluster"),
 	h("p", "The nodes of a cluster share LUNs, and can revoke each other's write access. To set one up, run this in a terminal:"),
-	!(cluster_id && node_id && nodes_source !== "none") && h("p", h("code", "pathctl node set --cluster-id HEX --node-id N --nodes 1=NAME,2=NAME")),
-	h("p", h("code", "pathctl pr join MAP --arbiter")),
+	h("p", h("code", "pathctl node set --cluster-id HEX --node-id N --nodes 1=NAME,2=NAME")),
 	h("p", "For details, see ", h("code", "man pathd-cluster"), "."));
 
 function render(_, reply) {
@@ -134,8 +134,8 @@ function render(_, reply) {
 	const disks = luns.filter(isClusterDisk);
 	const problems = alerts(reply, disks);
 
-	if (disks.length === 0 && !cluster.arbiter)
-		return noCluster(cluster);
+	if (disks.length === 0 && problems.length === 0 && !(cluster.cluster_id && cluster.node_id))
+		return noCluster();
 	matrix.columns = columnsFor(nodes, luns);
 	if (!matrix.columns.some(({ title }) => title === matrix.sortBy))
 		matrix.sortBy = "Map";

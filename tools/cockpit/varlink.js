@@ -3,6 +3,7 @@
 // while that user has administrative access.
 
 const SOCKET = "/run/pathd/pathd.sock";
+const EACCES = 13;
 
 // An error with one or more Faults of org.pathd.varlink. `kind` is the name of the Varlink error, or
 // Cockpit's problem code if the connection failed. `succeeded` has the Results of the other objects.
@@ -54,9 +55,8 @@ function exchange(request, isLast) {
 
 export const call = (method, parameters = {}) => exchange({ method: `org.pathd.${method}`, parameters }, () => true);
 
-// Like call(), but also fails if the reply reports a fault for the request or for one of its objects.
-export async function change(method, parameters) {
-	const reply = await call(method, parameters);
+// Throws if the reply reports a fault for the request or for one of its objects.
+function checked(reply) {
 	const results = reply.results ?? reply.targets ?? [];
 	const faults = results.filter(result => !result.ok).map(result => result.fault);
 
@@ -65,6 +65,23 @@ export async function change(method, parameters) {
 	if (faults.length > 0)
 		throw new Failure("org.pathd.Failed", faults, results.filter(result => result.ok));
 	return reply;
+}
+
+// Like call(), but also fails if the reply reports a fault.
+export const change = async (method, parameters) => checked(await call(method, parameters));
+
+// Like change(), for the operations that `pathctl pr` performs. It prints its reply even if it fails.
+export async function runPr(...words) {
+	const output = await new Promise((resolve, reject) =>
+		cockpit.spawn(["pathctl", "pr", ...words, "--json"], { superuser: "try", err: "ignore" }).then(resolve,
+			(error, printed) => printed ? resolve(printed) : reject(error)));
+	const reply = JSON.parse(output);
+
+	if (reply.error)
+		throw new Failure(reply.error, [reply.parameters]);
+	if (reply.fault?.code === EACCES)
+		throw new Failure("org.pathd.PermissionDenied", [reply.fault]);
+	return checked(reply);
 }
 
 // Returns the daemon's buffered events that follow the sequence number `after`, newest first.

@@ -93,12 +93,12 @@ fence_node() {
 	show "pathctl node set --cluster-id $cluster --node-id 1 --nodes 1=alpha,2=beta"
 	show "beta pathctl node set --cluster-id $cluster --node-id 2 --nodes 1=alpha,2=beta"
 	beta expect "beta has four paths" 'all(.paths[]; .usable)' path list mpath0
-	show "beta pathctl pr join mpath0 --arbiter >/dev/null"
-	show "pathctl pr join mpath0 --arbiter >/dev/null"
+	show "beta pathctl pr join mpath0 >/dev/null"
+	show "pathctl pr join mpath0 >/dev/null"
 	expect "both nodes have a key" "[.reservations[0].keys[].key] | sort == [\"${cluster}0001\", \"${cluster}0002\"]" pr status mpath0
 	show "pathctl pr keys mpath0 --output key,cluster,node,registrations"
 	show "beta write"
-	show "pathctl pr fence beta --all"
+	show "pathctl pr fence beta"
 	! try "beta write" || fail "expected that the fenced node cannot write"
 	beta expect "beta detects the fence" '.reservations[0].state == "fenced"' pr status mpath0
 	expect "only alpha has a key" '[.reservations[0].keys[].node] == [1]' pr status mpath0

@@ -45,9 +45,6 @@ static const struct metric_source_row sources[METRIC_SOURCE_COUNT] = {
 	[METRIC_SOURCE_RESERVATIONS] = { "ListReservations",
 					 "/reservations",
 					 { { "map", "/map" } } },
-	[METRIC_SOURCE_FENCES] = { "ListFences",
-				   "/fences",
-				   { { "map", "/map" }, { "victim", "/victim" } } },
 };
 
 #define GAUGE(name, source, member, help)                                    \
@@ -99,13 +96,6 @@ static const struct metric_source_row sources[METRIC_SOURCE_COUNT] = {
 static const struct metric metrics[] = {
 	GAUGE("pathd_conditions", CONDITIONS, "/count",
 	      "Number of problems that are currently active, by event name; see pathd-events(7)."),
-	SECONDS("pathd_fence_requested_time_seconds", FENCES, "/requested_us", SECOND_US,
-		"Time when the latest fence of a node was requested, in seconds since the "
-		"Unix epoch."),
-	INFO("pathd_fence_state", FENCES,
-	     "How the latest fence of a node ended, as a label: done, fenced-by-peer or lifted. "
-	     "Always 1.",
-	     { "node", "/node" }, { "state", "/state" }),
 	GAUGE("pathd_incident", INCIDENTS, "/severity",
 	      "An open incident of pathctl history: 3 if I/O fails, 2 if it is stalled, otherwise 1."),
 	INFO("pathd_info", STATUS,

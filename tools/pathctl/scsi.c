@@ -15,6 +15,7 @@
 #include "pathctl/cli/context.h"
 #include "lib/json.h"
 #include "lib/text.h"
+#include "scsi2.h"
 #include "session-selector.h"
 
 #define DATA_MAX 16384
@@ -180,6 +181,38 @@ static enum status send_command(struct context *context, struct json_object *par
 	}
 }
 
+/* Leaves @reply NULL unless the command is one of SCSI-2 that pathctl translates for the map. */
+static enum status translate(struct context *context, struct json_object *parameters,
+			     struct json_object **reply)
+{
+	static const char invalid_field_in_cdb[] = "700005000000000a00000000240000000000";
+	static const uint8_t statuses[] = { [SCSI2_GOOD] = SCSI_GOOD,
+					    [SCSI2_CONFLICT] = SCSI_RESERVATION_CONFLICT,
+					    [SCSI2_INVALID_FIELD] = SCSI_CHECK_CONDITION };
+	const char *map = text_of(parameters, "map");
+	const struct cluster_call call = { .socket = context->socket_path,
+					   .timeout_ms = (int)context->timeout_s * 1000,
+					   .wait_ms = CLUSTER_WAIT_MS,
+					   .maps = &map,
+					   .map_count = 1 };
+	uint8_t cdb[SCSI_CDB_SIZE] = { 0 };
+	struct fault fault = { 0 };
+	int result;
+
+	if (!*map || hex_parse(text_of(parameters, "cdb"), cdb, sizeof(cdb)) < 0)
+		return STATUS_DONE;
+	result = scsi2_execute(&call, has(parameters, "cdb") ? cdb : NULL, &fault);
+	if (result < 0)
+		return report_connection_error(context, &fault);
+	if (result == SCSI2_NOT_TRANSLATED)
+		return STATUS_DONE;
+	*reply = json_object_new_object();
+	json_add_number(*reply, "status", statuses[result]);
+	json_add_text(*reply, "sense", result == SCSI2_INVALID_FIELD ? invalid_field_in_cdb : "");
+	json_add_text(*reply, "data", "");
+	return STATUS_DONE;
+}
+
 static enum status run(struct context *context, const struct arguments *arguments)
 {
 	const struct request *request = find_request(arguments_word(arguments, 1));
@@ -204,6 +237,8 @@ static enum status run(struct context *context, const struct arguments *argument
 	json_add_number(parameters, "data_in_bytes", block ? DATA_MAX : request->data_in_length);
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	if (status == STATUS_DONE)
+		status = translate(context, parameters, &reply);
+	if (status == STATUS_DONE && !reply)
 		status = send_command(context, parameters, &reply);
 	json_object_put(parameters);
 	if (status == STATUS_DONE)

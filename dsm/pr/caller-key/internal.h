@@ -21,12 +21,6 @@ static inline bool caller_is_register(const struct dsm_caller_request *request)
 						   request->action == SCSI_PR_REGISTER_AND_IGNORE);
 }
 
-static inline bool caller_is_preempt(const struct dsm_caller_request *request)
-{
-	return request->kind == DSM_CALLER_OUT &&
-	       (request->action == SCSI_PR_PREEMPT || request->action == SCSI_PR_PREEMPT_AND_ABORT);
-}
-
 /** Returns whether a reservation of @type admits only one I_T nexus. */
 static inline bool caller_is_exclusive(uint8_t type)
 {

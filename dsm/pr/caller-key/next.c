@@ -152,7 +152,7 @@ static bool plan_change(struct dsm_caller *caller, enum dsm_caller_step step,
 			const struct dsm_caller_path *path, struct dsm_caller_request request)
 {
 	struct dsm_caller_record *record = &caller->record;
-	const bool preempts = caller_is_preempt(&request);
+	const bool preempts = dsm_caller_is_preempt(&request);
 	const bool own_paths = preempts &&
 			       (request.service_key == request.key || request.service_key == 0);
 	const bool held = request.key != 0 && caller->lun.reservation.key == request.key;
@@ -256,11 +256,25 @@ static void adopt_keys(struct dsm_caller *caller)
 	caller->result = 0;
 }
 
+/* The test of a path is a REGISTER, and so sets the new APTPL bit on the LUN. */
+static void override_flags(struct dsm_caller *caller)
+{
+	struct dsm_caller_record *record = &caller->record;
+
+	if (!caller->config.overrides_flags || record->key == 0 ||
+	    record->flags == caller->config.flags)
+		return;
+	record->flags = caller->config.flags;
+	caller_for_each_path(path, caller)
+		path->recheck = true;
+}
+
 void caller_choose_step(struct dsm_caller *caller)
 {
 	const struct dsm_caller_record *record = &caller->record;
 
 	adopt_keys(caller);
+	override_flags(caller);
 	if (plan(caller, DSM_CALLER_STEP_RESOLVE, find(caller, is_changing),
 		 test_key(record->next_key, record->next_flags)))
 		return;

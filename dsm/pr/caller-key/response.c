@@ -99,10 +99,8 @@ static void on_keys(struct dsm_caller *caller, const struct scsi_pr_keys *keys, 
 	/* With ALL_TG_PT, one REGISTER can add any number of entries. */
 	const bool countable = !(caller->record.flags & SCSI_PR_ALL_TG_PT) || unconfirmed == 0 ||
 			       keys->generation == caller->lun.generation;
-	uint32_t listed = 0;
+	const uint32_t listed = scsi_pr_keys_count(keys, data, caller->record.key);
 
-	for (uint32_t i = 0; i < keys->count; i++)
-		listed += scsi_pr_key_at(data, i) == caller->record.key;
 	if (listed > unconfirmed && countable) {
 		caller->lun.generation = keys->generation;
 		on_key_valid(caller);
@@ -210,7 +208,7 @@ static void on_changed(struct dsm_caller *caller, uint32_t sender)
 		caller_abandon_change(caller);
 		caller_set_key(caller, 0, request->key, record->flags);
 	} else if (request->action == SCSI_PR_RESERVE || caller->next.alone ||
-		   (caller_is_preempt(request) && caller->lun.reservation.key != record->key)) {
+		   (dsm_caller_is_preempt(request) && caller->lun.reservation.key != record->key)) {
 		record->holder = sender;
 	}
 }

@@ -69,7 +69,8 @@ static const char *original_of(const struct store_map *stored)
 	return stored->original_wwid[0] ? stored->original_wwid : stored->wwid;
 }
 
-const char *map_record_original_wwid(const struct map_record *record)
+/* Returns the map's WWID with the target's punctuation, and with its suffix if it has one. */
+static const char *map_record_original_wwid(const struct map_record *record)
 {
 	return original_of(&record->stored);
 }
@@ -93,7 +94,7 @@ static struct map_record *find_by_original(struct manager *manager, const char *
 
 /*
  * Another program may have derived a map's WWID from another identifier, or in another form. The
- * record keeps pathd's WWID, and with it the keys and fences; only the data plane uses the other.
+ * record keeps pathd's WWID, and with it the reservation key; only the data plane uses the other.
  *
  * A disk alone proves nothing: the array may have given its LUN number to another volume, and the
  * map may still be mounted. So the map's WWID must match one of the LUN's current identifiers.
@@ -240,57 +241,6 @@ static bool is_suffixed_form(const struct map_record *record, const char *wwid)
 		return false;
 	for (size_t i = 0; i < record->target_count; i++)
 		if (is_suffix_of(original + length, record->targets[i].target_name))
-			return true;
-	return false;
-}
-
-static bool has_suffixed_duplicate(const struct manager *manager, const char *wwid)
-{
-	struct hash_node *node = hash_first(&manager->maps->records_by_reported_wwid,
-					    hash_text(wwid));
-
-	for (; node; node = hash_next(node)) {
-		const struct map_record *record = container_of(node, struct map_record,
-							       by_reported_wwid);
-		const char *original = map_record_original_wwid(record);
-
-		if (has_suffix(original) && equal_without_suffixes(original, wwid))
-			return true;
-	}
-	return false;
-}
-
-/* Returns whether @identity starts with the reduced form of @original, and no other LUN has it. */
-static bool starts_with_reduced(const struct manager *manager, const char *identity,
-				const char *original)
-{
-	char reduced[STORE_WWID_SIZE], other[STORE_WWID_SIZE];
-	const struct map_record *record;
-
-	wwid_reduce(original, reduced, sizeof(reduced));
-	if (strncmp(identity, reduced, unsuffixed_length(reduced)) != 0)
-		return false;
-	list_for_each(record, &manager->maps->records, node) {
-		wwid_reduce(map_record_original_wwid(record), other, sizeof(other));
-		if (equal_without_suffixes(other, reduced) &&
-		    !equal_without_suffixes(map_record_original_wwid(record), original))
-			return false;
-	}
-	return true;
-}
-
-bool map_record_has_cluster_wwid(const struct manager *manager, const struct map_record *record,
-				 const char *identity)
-{
-	const char *wwid = map_record_original_wwid(record);
-	const size_t length = unsuffixed_length(wwid);
-
-	if (strncmp(identity, wwid, length) != 0 && !starts_with_reduced(manager, identity, wwid))
-		return false;
-	if (identity[length] == '\0')
-		return wwid[length] == '\0' && !has_suffixed_duplicate(manager, wwid);
-	for (size_t i = 0; i < record->target_count; i++)
-		if (is_suffix_of(identity + length, record->targets[i].target_name))
 			return true;
 	return false;
 }

@@ -94,11 +94,6 @@ static struct lun_record *find_detached(const struct manager *manager, const str
 	return NULL;
 }
 
-bool map_record_is_detached(const struct manager *manager, const struct map_record *map)
-{
-	return find_detached(manager, map) != NULL;
-}
-
 void lun_records_purge(struct manager *manager, const struct map_record *map)
 {
 	struct lun_record *record;

@@ -204,8 +204,6 @@ struct lun_record *lun_record_find(struct manager *manager, const char *target, 
  * @is_stored: the record is in the state database, or is being written to it
  */
 void lun_record_set(struct manager *manager, const struct store_lun *stored, bool is_stored);
-/** Returns whether the LUN of @map was detached. */
-bool map_record_is_detached(const struct manager *manager, const struct map_record *map);
 /** Deletes the records that mark the LUN of @map as detached. Call when the map is purged. */
 void lun_records_purge(struct manager *manager, const struct map_record *map);
 /** Deletes a record from memory and from the state database. */

@@ -436,7 +436,6 @@ void task_fill_reservation(struct task *task, uint64_t lun,
 	struct plane_command *command = &task->command;
 
 	command->lun = lun;
-	command->reset = from->reset;
 	command->cdb_length = from->cdb_length;
 	memcpy(command->cdb, from->cdb, sizeof(from->cdb));
 	command->data_out = from->data_out_length > 0;

@@ -4,7 +4,6 @@
 # Usage: reservations.sh LUNS     the number of LIO LUNs; each has four paths and is reserved by another node
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
 . "$kernel_lib/reservations.sh"
-reservation=yes # the nodes join at their login
 lun_count=$1 paths=$(($1 * 4))
 key=aabbccccbbaa0001 fenced_key=aabbccccbbaa0002
 
@@ -17,22 +16,15 @@ has_nodes() {
 	local nodes=(/dev/mapper/mpath*)
 	[ ${#nodes[@]} = "$lun_count" ]
 }
-is_reserved() { # LIO reports a reservation by node b
-	[ "$(grep -l "$fenced_key" "$lio"/core/fileio_0/*/pr/res_pr_registered_i_pts | wc -l)" = "$lun_count" ]
-}
+is_fenced() { ! grep "$fenced_key" "$lio"/core/fileio_0/*/pr/res_pr_registered_i_pts; } # node b
 all_registered() { # N: registrations with this node's key
 	[ "$(cat "$lio"/core/fileio_0/*/pr/res_pr_registered_i_pts | grep -c "0x$key")" = "$1" ]
 }
 
 # ---- commands for pathd and the other initiators ----
 
-has_all_maps() { # pathd creates no device until the node may use it
-	if [ "$PEER" = pathd ]; then
-		[ "$(ctl map list --json | jq "[.maps[] | select(.paths == 4)] | length")" = "$lun_count" ]
-	else
-		has_maps $paths
-	fi
-}
+has_engine_maps() { [ "$(on b ctl map list --json | jq '[.maps[] | select(.paths == 1)] | length')" = "$lun_count" ]; }
+pr() { ctl pr "$@" --timeout 10min; }
 
 start_local_node() {
 	if [ "$PEER" = pathd ]; then
@@ -59,7 +51,7 @@ mpathpersist_all() { # OPTION…
 }
 register() {
 	if [ "$PEER" = pathd ]; then
-		pr join --all
+		pr join $(maps)
 	else
 		mpathpersist_all --register --param-sark=$key
 	fi
@@ -73,7 +65,7 @@ unregister() {
 }
 fence() {
 	if [ "$PEER" = pathd ]; then
-		pr fence 2 --all
+		pr fence b
 	else
 		mpathpersist_all --preempt-abort --param-rk=$key --param-sark=$fenced_key --prout-type=5
 	fi
@@ -92,18 +84,13 @@ for k in $(seq -f %03g "$lun_count"); do # LIO derives the WWID from these digit
 	lio_disk "disk$k" 4
 	disks+=("disk$k")
 done
-arbiter=${disks[0]}
 lio_target "$iqn" 4 "${disks[@]}"
 start_node b 2 'type = write-exclusive-registrants' 'check-interval = 1min'
 PEER=pathd on b log_in 1 --portal 10.0.1.2 >/dev/null
-check "the other node has registered on all LUNs" wait_until 300 is_reserved || exit
+check "the other node has all maps" wait_until 300 has_engine_maps || exit
+check "the other node reserves all LUNs" on b pr unfence $(on b maps) || exit
 start_local_node
-check "all maps are discovered" wait_until 600 has_all_maps || exit
-if [ "$PEER" = pathd ]; then # it has joined at its login
-	check "the first registration completes" wait_until 300 all_registered $paths || exit
-	settle 600
-	unregister >"$work/unregister.log" 2>&1
-fi
+check "all maps are discovered" wait_until 600 has_maps $paths || exit
 settle 600 # udev runs programs for each disk
 
 timed register register
@@ -128,5 +115,28 @@ check "all paths are active again" wait_until 300 has_maps $paths
 check "registered on all paths again" wait_until 60 all_registered $paths
 
 timed fence fence
-check "the other node has no key" eval '! is_reserved'
+check "the other node has no key" is_fenced
+
+# ---- the actions of fence_pathd, also when a path has just become silent ----
+
+monitor() { pr verify; }
+unfence() { pr unfence --without-reboot; }
+with_silent_path() { # NAME COMMAND
+	fault black on 4
+	timed "$1-silent" "$2"
+	fault black off 4
+	check "$1: the silent path returns" wait_until 300 has_maps $paths
+}
+readmit_b() { on b eval 'pr verify; unfence'; }
+fence_a() { on b pr fence a && ! monitor; }
+if [ "$PEER" = pathd ]; then
+	check "the other node returns" readmit_b
+	for run in timed with_silent_path; do
+		$run monitor monitor
+		check "the other node fences this one" fence_a
+		$run unfence unfence
+	done
+	with_silent_path fence fence
+	check "the other node has no key again" is_fenced
+fi
 end_node b

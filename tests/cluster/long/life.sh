@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Random events in the life of three nodes on LIO, with default settings. Node a is a guest with the kernel
-# data plane; b and c use the engine. Every user writes to a separate block, and the checks read the
+# Random events in the life of three nodes on LIO, with ACLs and `aptpl = yes`. Node a is a guest with the
+# kernel data plane; b and c use the engine. Every user writes to a separate block, and the checks read the
 # array's files. After each event:
 #   - the block of a user that existed when its node was fenced has not changed since that fence
 #   - every member writes to every cluster disk
 #   - no retired LUN has a key
-#   - the watchdog script restarts no member
+#   - the watchdog script restarts no member, and `monitor` passes on each
 # Usage: life.sh SEED [EVENTS]
 . "$(dirname "$0")/../lib.sh" "$@"
 export PATHD_SOURCE=${PATHD_SOURCE:-$cluster_lib/../..}
@@ -21,7 +21,7 @@ declare -A users=()  # "NODE LUN": the tag of the current user
 declare -A fenced=() # "LUN TAG": the number in that block after the fence
 declare -A wwids=()
 declare -A missed # by node: the LUNs that were retired in its absence
-disks=() retired=() last_tag=0 step=setup # LUN 0 is the arbiter
+disks=() retired=() last_tag=0 step=setup
 
 finish() {
 	local node
@@ -91,7 +91,7 @@ power_on() { # NODE
 			"$cluster_lib/long/engine-host" "$work/$1" "$cluster_lib/long/life-node"
 	fi
 	must "node $1 boots" guest_reply "$1"
-	must "node $1 starts pathd" on "$1" start_daemon "$1" "${ids[$1]}" "${wwids[0]}"
+	must "node $1 starts pathd" on "$1" start_daemon "$1" "${ids[$1]}"
 	state[$1]=running
 }
 power_off() { # NODE
@@ -104,27 +104,30 @@ power_off() { # NODE
 	fi
 	state[$1]=off
 }
-sees_lun() { on "$1" ctl map show "${wwids[$2]}"; } # NODE LUN
+sees_lun() { # NODE LUN: on both paths
+	on "$1" pr status "${wwids[$2]}" --json | jq -e '[.reservations[0].paths[] | select(.reason != "down")] | length == 2'
+}
+await_luns() { # NODE LUN...
+	local lun
+	on "$1" ctl rescan --all >&2
+	for lun in "${@:2}"; do must "node $1 finds LUN $lun" wait_until 9 sees_lun "$1" "$lun"; done
+}
 start_user() { # NODE LUN
 	users[$1 $2]=$((++last_tag))
 	must "node $1 starts the user with tag $last_tag on LUN $2" on "$1" start_writer "$2" $last_tag
 }
 admit() { # NODE: it has no users
 	local lun
-	must "node $1 finds the arbiter" wait_until 9 sees_lun "$1" 0
+	await_luns "$1" "${disks[@]}" ${missed[$1]:-}
+	for lun in ${missed[$1]:-}; do must "node $1 leaves the retired LUN $lun" on "$1" pr leave "${wwids[$lun]}"; done
 	must "node $1 is unfenced" on "$1" agent on "$1"
-	for lun in ${missed[$1]:-}; do
-		must "node $1 finds the retired LUN $lun" wait_until 9 sees_lun "$1" "$lun"
-		must "node $1 retires LUN $lun too" wait_until 9 on "$1" pr retire "${wwids[$lun]}"
-	done
 	state[$1]=member missed[$1]=
 	for lun in "${disks[@]}"; do start_user "$1" "$lun"; done
 }
-fence() { # VICTIM [--force]
-	local fencer lun tag command=(agent off "$1")
-	[ $# = 1 ] || command=(pr fence "${ids[$1]}" --all --force)
+fence() { # VICTIM
+	local fencer lun tag
 	pick fencer $(nodes_in member)
-	must "node $fencer fences node $1, which is ${state[$1]}" on "$fencer" "${command[@]}"
+	must "node $fencer fences node $1, which is ${state[$1]}" on "$fencer" agent off "$1"
 	for lun in "${disks[@]}"; do
 		tag=${users[$1 $lun]}
 		fenced[$lun $tag]=$(number_on_disk "$lun" "$tag")
@@ -135,9 +138,9 @@ must_reboot() { ! on "$1" watchdog; } # NODE
 readmit() { # NODE
 	on "$1" agent on "$1" >&2 && sleep 2
 	must "the watchdog script fails on node $1" must_reboot "$1"
-	if ((RANDOM % 2)) && ! reports_loss "$1" >&2; then
+	if ((RANDOM % 2)); then
 		must "node $1 stops its users" on "$1" stop_writers
-		must "node $1 is unfenced without a reboot" on "$1" pr unfence --all --without-reboot
+		must "node $1 is unfenced without a reboot" on "$1" pr unfence --without-reboot
 	else
 		power_off "$1"
 		power_on "$1"
@@ -205,11 +208,11 @@ event_failover() {
 	must "the controller returns" on array restore_controller
 }
 event_array_restart() {
-	must "the array restarts and keeps the arbiter's keys" on array restart_array keeps
+	must "the array restarts and keeps the keys" on array restart_array keeps
 	must "the members write again" members_write
 	await_paths # LIO hides the preserved key of a path until it has logged in
 }
-reports_loss() { on "$1" pr status --json | jq -e 'any(.reservations[]; .state == "lost")'; } # NODE
+reports_loss() { on "$1" pr status --json | jq -e 'any(.reservations[]; .state == "fenced")'; } # NODE
 event_key_loss() {
 	local node first members
 	members=$(nodes_in member)
@@ -221,7 +224,7 @@ event_key_loss() {
 	done
 	readmit "$first"
 	for node in ${members/$first/}; do
-		((RANDOM % 2)) || fence "$node" --force # pathd cannot tell whether LIO hides a preserved key
+		((RANDOM % 2)) || fence "$node"
 		readmit "$node"
 	done
 }
@@ -230,16 +233,17 @@ event_add() {
 	[ ${#disks[@]} -lt 4 ] || return
 	create_lun
 	for node in $(nodes_in member); do
-		on "$node" ctl rescan --all >&2
+		await_luns "$node" "$lun"
 		start_user "$node" "$lun"
 	done
-	pick node $(nodes_in member)
-	must "node $node makes LUN $lun a cluster disk" on "$node" pr join "${wwids[$lun]}"
-	must "LUN $lun is reserved" wait_until 9 on array is_reserved "$lun"
+	for node in $(nodes_in member); do must "node $node joins LUN $lun" on "$node" pr join "${wwids[$lun]}"; done
+	[ "$(nodes_in member | wc -l)" = 3 ] ||
+		must "node $node reserves LUN $lun without the absent nodes" on "$node" pr unfence "${wwids[$lun]}"
+	must "LUN $lun is reserved" on array is_reserved "$lun"
 }
 # The last leave ends the protection, so the fenced nodes are powered off first.
 event_retire() {
-	local node lun=${disks[1]:-}
+	local node lun=${disks[0]}
 	[ ${#disks[@]} -gt 2 ] || return
 	await_paths
 	for node in $(nodes_in running hung); do power_off "$node"; done
@@ -247,11 +251,8 @@ event_retire() {
 		on "$node" stop_writers "$lun"
 		must "node $node leaves LUN $lun" on "$node" pr leave "${wwids[$lun]}"
 	done
-	for node in $(nodes_in member); do
-		must "node $node retires LUN $lun" on "$node" pr retire "${wwids[$lun]}"
-	done
 	for node in $(nodes_in off); do missed[$node]+=" $lun"; done
-	retired+=("$lun") disks=(0 "${disks[@]:2}")
+	retired+=("$lun") disks=("${disks[@]:1}")
 }
 
 ip addr add 10.0.1.1/24 dev hub
@@ -262,9 +263,11 @@ create_lun
 for node in a b c; do
 	power_on $node
 	must "node $node logs in" on $node first_login
-	admit $node
+	await_luns $node 0
+	must "node $node joins" on $node pr join "${wwids[0]}"
 done
-must "the arbiter is reserved" wait_until 9 on array is_reserved 0
+must "the LUN is reserved" on array is_reserved 0
+for node in a b c; do admit $node; done
 event_add
 
 for ((count = 1; count <= events; count++)); do
@@ -273,6 +276,9 @@ for ((count = 1; count <= events; count++)); do
 	must "the members write" members_write
 	must "no fenced user has written" fenced_users_are_silent
 	must "no retired LUN has a key" retired_luns_are_free
-	for node in $(nodes_in member); do must "the watchdog script spares node $node" on "$node" watchdog; done
+	for node in $(nodes_in member); do
+		must "the watchdog script spares node $node" on "$node" watchdog
+		must "monitor passes on node $node" on "$node" agent monitor
+	done
 done
 finish

@@ -12,19 +12,19 @@ start_guest b 12 member 512
 for name in target a b; do
 	check "guest $name boots" guest_reply $name || exit
 done
-awaiting_b() { on a ctl pr status --json | jq '[.reservations[].reason | select(contains("until node 2 has a key"))] | length'; }
+awaiting_b() { on a ctl pr status --json | jq '[.reservations[] | select(.type == "none")] | length'; }
 check "node a starts and logs in" on a start_member a
-check "the maps are renamed on node a" on a wait_until 60 eval 'named one data && named two other'
-check "node a makes them cluster disks" on a wait_until 60 eval 'pr join data && pr join other'
+check "the maps are renamed on node a" on a wait_until 60 eval 'named one data && named two other && named three last'
+check "node a makes them cluster disks" on a pr join data other last
 check "node a joins with the IDs from corosync" all_are a joined 2
 equals "the reservations wait for the other node in corosync's list" "$(awaiting_b)" 3
 check "node b starts and logs in" on b start_member b
 check "node b takes its IDs from corosync" on b ctl node set --ids-from corosync
-check "node b joins the arbiter" on b eval 'pr join "$(lio_wwid three)" --arbiter'
-check "node b joins the other LUNs automatically" all_are b joined 2
+check "the maps are renamed on node b" on b wait_until 60 eval 'named one data && named two other && named three last'
+check "node b joins" on b pr join data other last
+check "node b uses both paths of all LUNs" all_are b joined 2
 held_by "the target reports the registrations of both nodes" a:2 b:2
 check "the wait for node b ends" wait_until 10 eval '[ "$(awaiting_b)" = 0 ]'
-check "the map is renamed on node b" on b named one data
 check "a file system is created on the map" on a mkfs.ext4 -q /dev/mapper/data
 
 configure() {

@@ -3,6 +3,7 @@
 . "$kernel_lib/reservations.sh"
 iqn=iqn.2026-01.org.example:array1
 volumes=(backup database vm-images)
+node_list=''
 declare -A size_gib=([backup]=2048 [database]=500 [vm-images]=1024)
 
 connect() { # INTERFACE NETWORK
@@ -43,6 +44,6 @@ stop_reads() { kill "$reads_pid" && { wait "$reads_pid" || :; }; }
 node_conf() { printf '%s\n' '[initiator]' "name = iqn.2026-01.org.example:$1"; } # NAME
 join_cluster() { # ID
 	ctl node set --cluster-id aabbccccbbaa --node-id "$1" --nodes 1=alpha,2=beta,3=gamma &&
-		pr join "$(wwid_of database)" --arbiter && pr join backup && pr join vm-images
+		pr join "${volumes[@]}"
 }
 add_node() { start_node "$1" "$2" && on "$1" attach_volumes && on "$1" join_cluster "$2"; } # NAME ID

@@ -133,7 +133,7 @@ fault_pool() {
 	done
 	return 0
 }
-fault_fence() { if [ "$1" = on ]; then on b ctl pr fence 1 --all; else ctl pr unfence --all --without-reboot; fi; }
+fault_fence() { if [ "$1" = on ]; then on b ctl pr fence a; else ctl pr unfence --without-reboot; fi; }
 
 # ---- the check ----
 
@@ -277,10 +277,9 @@ row one_portal "map mpath12 fewer-paths null 1 manual"
 
 if is_selected fence; then
 	. "$kernel_lib/reservations.sh"
-	arbiter=a0 reservation=yes
 	reset_host && start_a && start_node b 2
 	check "both nodes log in" eval 'log_in_to_all && on b log_in_to_all' || exit
-	check "node a joins" become ""
+	check "both nodes join" eval 'pr join $(maps) && on b pr join $(on b maps) && become ""' || exit
 	pull_cable
 	row fence "node  128 fails 12 manual"
 	end_node b

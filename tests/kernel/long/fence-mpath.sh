@@ -74,7 +74,7 @@ check "node a can write again" write 50
 
 # ---- both nodes change to fence_pathd ----
 
-cluster_conf() { printf '%s\n' '[reservation]' 'use = yes' 'cluster-id = aabbccccbbaa' "node-id = $1" "arbiter = $(lio_wwid one)"; }
+cluster_conf() { printf '%s\n' '[reservation]' 'cluster-id = aabbccccbbaa' "node-id = $1"; }
 check "node a removes all keys" persist -o -C -K 1
 printf '1 a\n2 b\n' | tee /etc/pathd/nodes >"$work/b/nodes"
 cluster_conf 1 >>/etc/pathd/pathd.conf
@@ -82,11 +82,12 @@ end_node b # the replacement for systemctl would stop it too
 systemctl restart pathd.service
 start_node b 2
 check "node b has its paths" on b wait_until 10 has_usable "$map_b" 2
-check "node a joins" wait_until 10 is_state joined
+check "node a has its paths" wait_until 10 has_active "$map" 2
+check "node a joins" ctl pr join "$map"
 check "node b still writes without a key" engine_write
 end_node b
 settings=$(cluster_conf 2) start_node b 2
-check "node b joins" on_b wait_until 10 is_state joined
+join_disk one b
 check "fence_pathd fences node b" "$scenario_build/tools/fence_pathd" --action=off --plug=b
 fatal_on_success refused "node b cannot write after that fence" "failed" 1 engine_write
 check "node a writes with its new key" write 50

@@ -249,17 +249,17 @@ test_late_writes() {
 }
 
 test_fencing() {
-	local arbiter=a1
 	start_a
 	connect --persistent
 	start_node b 2
 	on b attach --portal 10.0.2.2
+	join_disk a1 a b
 	check "both nodes are registered" wait_until 20 eval 'has_registrations a 2 a1 && has_registrations b 1 a1'
 	ctl session drop 1 >&2
 	check "the session fails" wait_until 5 has_active "$map" 1
 	recovers "a new login"
 	check "writes succeed before the fence" write 8
-	exits "node b fences node a" 0 on b pr fence 1 "$(lio_wwid a1)"
+	exits "node b fences node a" 0 on b pr fence a
 	fatal_on_success refused "a write fails" "error|exchange" 1 write
 	check "node a reports the fence" wait_until 10 is_state fenced
 	end_pathd && start_pathd
@@ -267,6 +267,9 @@ test_fencing() {
 	equals "node a has no key" "$(registrations a a1)" 0
 	exits "pr unfence succeeds" 0 pr unfence "$map" --without-reboot
 	check "writes succeed again" wait_until 10 write 8
+	settle
+	check "node a leaves, so that later parts have no cluster disk" pr leave --all
+	check "node b leaves" on b pr leave --all
 	end_node b
 	disconnect
 }

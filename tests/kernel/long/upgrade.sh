@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Replaces the daemon of an earlier commit (build_previous in tests/lib/build.sh) with the current one, under
-# I/O. One LUN is the arbiter of a cluster with a fenced node. The other has a WWID with punctuation, which
-# pathd replaces in the UUID of its map. Usage: upgrade.sh COMMIT
+# I/O. The cluster has no arbiter, and one node is fenced on one of two cluster disks. One map translates SCSI-2
+# reservations. Another has a WWID with punctuation, which pathd replaces in its UUID. Usage: upgrade.sh COMMIT
+kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
@@ -24,9 +25,10 @@ node_conf() { # NAME ID
 	use = yes
 	cluster-id = aabbccccbbaa
 	node-id = $2
-	arbiter = $(lio_wwid one)
 	[device "PATHD/*"]
 	reservation = no
+	[map $(lio_wwid face)]
+	reservation = scsi2
 	[map $text_wwid]
 	policy = least-queue-depth
 	CONF
@@ -37,9 +39,10 @@ kernel_state() {
 	cat /sys/block/dm-*/{dev,dm/name,dm/uuid} /sys/class/iscsi_session/session*/{targetname,state}
 	echo /sys/class/iscsi_session/* /sys/block/dm-*/slaves/*
 }
-# PRGENERATION changes with every registration, and each I_T nexus includes its ISID.
-target_state() { generation; sort "$lio/core/fileio_0/one/pr/res_pr_registered_i_pts"; }
-fences() { pr fences | jq -c '[.fences[] | [.map, .victim, .state, .requested_by, .result, .before.generation]]'; }
+# Each I_T nexus includes its ISID. The test of a key is a REGISTER, which changes PRGENERATION.
+target_state() { sed 's/ PRgen.*//' "$lio"/core/fileio_0/*/pr/res_pr_{registered_i_pts,type} | sort; }
+disk_states() { pr status --json | jq -r '[.reservations[].state | select(. != "off")] | join(" ")'; }
+both_are() { [ "$(disk_states)" = "$1 $1" ]; } # STATE
 settings() { ctl map show "$1" --json | jq -c '.map | [.name, .policy, .no_path]'; } # MAP
 write_text_lun() {
 	until [ -e "$work/enough" ]; do
@@ -54,8 +57,9 @@ write_text_lun() {
 network 3
 start_udev
 lio_disk one 64
-lio_disk two 8 # a cluster disk that the configuration does not name
-lio_target "$iqn" 2 one two
+lio_disk two 8
+lio_disk face 8
+lio_target "$iqn" 2 one two face
 start_t10_target 3 "$iqn-text" 'ACME    pool/vol1 (db)'
 
 # ---- the earlier daemon ----
@@ -63,12 +67,14 @@ start_t10_target 3 "$iqn-text" 'ACME    pool/vol1 (db)'
 start_a
 attach
 check "the earlier daemon creates a map with two paths" wait_until 20 find_map_of one 2 || exit
-check "the second LUN becomes a cluster disk" wait_until 20 pr join "$(lio_wwid two)"
 start_node b 2
 on b attach
-check "node b joins" wait_until 20 has_registrations b 2
-exits "node a fences node b" 0 pr fence 2 --all
+for disk in one two; do join_disk $disk a b; done
+exits "node a fences node b on one LUN" 0 pr fence 2 "$(lio_wwid two)"
+check "node b notices the fence" on b wait_until 6 eval '[[ $(disk_states) = *fenced* ]]'
 end_node b
+check "node a takes a SCSI-2 reservation" ctl scsi "$(lio_wwid face)" reserve --force
+check "it is translated into a persistent reservation" has_registrations a 2 face
 ctl login "$iqn-text" --no-discovery --persistent --portal 10.0.3.2 >&2
 check "the earlier daemon creates a map for the WWID with punctuation" wait_until 20 has_uuid 3 "mpath-$text_wwid" || exit
 check "the map is renamed" ctl map rename "$text_wwid" db
@@ -78,44 +84,44 @@ settle
 check "background I/O starts" start_traffic 600
 write_text_lun &
 writer=$!
-kernel_before=$(kernel_state) target_before=$(target_state) fences_before=$(fences)
+kernel_before=$(kernel_state) target_before=$(target_state)
 settings_before=$(settings db) failed=$(failures "$map")
-check "the fence is recorded" grep -q '"done"' <<<"$fences_before"
 
 # ---- the upgrade ----
 
-check "the new daemon accepts the configuration and the database" \
+refused "the new daemon would start, and skip the obsolete line" 'use.*pr join' 3 \
 	"$current_build/pathd/pathd" --check-config --config "$work/pathd.conf" --state-dir "$pathd_state"
 end_pathd
 scenario_build=$current_build
 start_pathd
 check "the new daemon reports both paths as registered" wait_until 20 has_registered 2
-joined_luns() { pr status --json | jq '[.reservations[] | select(.state == "joined")] | length'; }
-check "both LUNs are still cluster disks" wait_until 20 eval '[ "$(joined_luns)" = 2 ]'
+check "both LUNs are still cluster disks" wait_until 6 both_are joined
+check "the holder can still write to the SCSI-2 map" write_to face
 check "it adopts the renamed map" wait_until 20 has_usable db 1
 check "I/O completes after the upgrade" io_completes
 equals "the maps and sessions are the same" "$(kernel_state)" "$kernel_before"
 equals "no path has failed" "$(active_paths "$map") $(failures "$map")" "2 $failed"
 equals "the registrations are the same" "$(target_state)" "$target_before"
-equals "the fence record is kept" "$(fences)" "$fences_before"
 equals "the name and settings are kept" "$(settings db)" "$settings_before"
 fault reset on 1
 check "a session reconnects" wait_until 20 eval 'io_completes && has_active "$map" 2 && has_registered 2'
-equals "it has the same ISID" "$(target_state | tail -n +2)" "$(tail -n +2 <<<"$target_before")"
+equals "it has the same ISID" "$(target_state)" "$target_before"
 touch "$work/enough"
 intact check "no I/O error on the renamed map" wait "$writer"
-stop_traffic "no I/O error on the arbiter"
+stop_traffic "no I/O error on the cluster disk"
 
 # ---- the fenced node, which uses the engine, is upgraded ----
 
 start_node b 2
-check "node b logs in again and knows that it is fenced" on b wait_until 20 eval \
-	'pr status --json | jq -e "[.reservations[].state] == [\"fenced\", \"fenced\"]"'
-equals "it has not registered" "$(registrations b) $(registrations b two)" "0 0"
-fails_with "it refuses an unfence before a reboot" fenced-map-in-use on b pr unfence --all
-end_node b
-boot_node b
-check "it is unfenced after a reboot" on b wait_until 20 pr unfence --all
+check "node b logs in again and knows that it is fenced" on b wait_until 6 both_are fenced
+equals "it has not registered again" "$(registrations b two)" 0
+cannot_write "it does not use its remaining key" b one
+refused "it refuses an unfence before a reboot" 'must reboot' 3 on b pr unfence
+reboot_node b
+check "after a reboot, it waits for an unfence" on b wait_until 6 both_are unregistered
+cannot_write "it still does not use its remaining key" b one
+refused "a join does not end the fence" 'no key|unfence' 4 on b pr join --all
+check "it is unfenced" on b pr unfence
 check "it registers on both LUNs" wait_until 20 eval 'has_registrations b 2 && has_registrations b 2 two'
 end_node b
 
@@ -124,6 +130,8 @@ end_node b
 settle
 check "the session is logged out" ctl logout "$iqn-text"
 end_pathd
+equals "the SCSI-2 map is not stored as a cluster disk" \
+	"$(sqlite3 "$pathd_state/pathd.db" 'SELECT wwid FROM cluster_disks' | sort)" "$({ lio_wwid one; lio_wwid two; } | sort)"
 start_pathd
 ctl login "$iqn-text" --no-discovery --portal 10.0.3.2 >&2
 check "the map gets the same UUID" wait_until 20 has_uuid 3 "mpath-$text_wwid"

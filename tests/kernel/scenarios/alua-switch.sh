@@ -11,7 +11,6 @@ network 2
 load_modules scsi_dh_alua
 start_udev
 lio_disk one 64
-arbiter=one
 lio_target "$iqn" 2 one
 groups=("" "$lio/core/fileio_0/one/alua/first" "$lio/core/fileio_0/one/alua/second")
 for k in 1 2; do
@@ -30,6 +29,7 @@ set_standby 2
 start_a "[map]" "alua-delay = 200ms" "verify-interval = 1s" "verify-with = read" "marginal-failures = 0" \
 	"no-path = queue" "[session]" "path-timeout = 10s" # a slow guest must not cause a failover
 attach
+join_disk one
 check "the key is registered on both paths, including the standby path" wait_until 60 has_registrations a 2
 map=$(maps)
 check "a write succeeds" wait_until 30 write
@@ -78,8 +78,9 @@ check "map switch: scsi_dh_alua is updated without any I/O" wait_until 30 handle
 
 start_node b 2 "[map]" "alua-switch = no" "[session]" "path-timeout = 10s"
 on b attach
+join_disk one b
 check "node b joins" wait_until 60 has_registrations b 2
-check "node b fences node a" on b pr fence 1 "$map"
+check "node b fences node a" on b pr fence a
 check "node a reports that it is fenced" wait_until 60 is_state fenced
 set_standby 1
 set_standby 2

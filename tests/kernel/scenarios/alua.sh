@@ -4,7 +4,6 @@
 # with the same number belong to one test case.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
-reservation=yes # the nodes join at their login
 
 traffic_iops=20
 network 2
@@ -19,9 +18,9 @@ echo 1 >"$second/alua_access_state" # 0 is active/optimized, 1 is active/non-opt
 echo second >"$(lio_tpg 2)/lun/lun_0/alua_tg_pt_gp"
 start_a
 attach
-check "the node joins on both paths" wait_until 60 has_registrations a 2
-map=$(maps)
-check "both paths are active" wait_until 30 has_active "$map" 2
+check "both paths are active" wait_map 2 30 || exit
+join_disk one
+check "the node joins on both paths" has_registrations a 2
 handles_writes() { # K: checks that the next writes use that portal
 	local disk before after
 	disk=$(disks_of "$1")
@@ -56,6 +55,7 @@ check "I/O uses the newly optimized path" wait_until 30 handles_writes 2
 
 start_node b 2
 on b attach
+join_disk one b
 check "node b joins" wait_until 60 has_registrations b 2
 prefer() { ctl policy set "$map" failover --preferred "$1"; } # PATH
 check "node a prefers the first path" prefer "$(ctl path list --names | sed -n 1p)"
@@ -72,11 +72,17 @@ end_node b
 
 # ---- a key that was registered with ALL_TG_PT ----
 
+settle
 check "pr leave succeeds" pr leave "$map"
 equals "no registration is left after pr leave" "$(registrations a)" 0
 check "sg_persist registers the node's key with ALL_TG_PT" sg_persist --out --register --param-sark=aabbccccbbaa0001 \
 	--param-alltgpt "/dev/$(disks_of 1)"
-check "pr join succeeds with the ALL_TG_PT registration" pr join "$map"
-check "a write succeeds" wait_until 30 write
-check "pr leave succeeds with the ALL_TG_PT registration" pr leave "$map"
-equals "the ALL_TG_PT registration is removed" "$(registrations a)" 0
+refused "pr join refuses a key that this node has not registered" "another host has registered" 6 pr join "$map"
+# LIO changes such a registration only through a command with ALL_TG_PT.
+refused "pr join --force reports that the LUN rejects it" rejected 7 pr join "$map" --force
+check "the map is no cluster disk" is_state off
+check "sg_persist removes the registration" sg_persist --out --register --param-rk=aabbccccbbaa0001 \
+	--param-alltgpt "/dev/$(disks_of 1)"
+check "pr join succeeds then" pr join "$map"
+check "the node has its key on both paths" wait_until 3 has_registrations a 2
+check "a write succeeds" wait_until 3 write

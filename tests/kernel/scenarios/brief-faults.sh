@@ -128,7 +128,7 @@ fence_with_silent_path() { # K
 	case="a fence while path $1 is silent"
 	begin_fault black "$1"
 	nap 1.1
-	exits "$case: it succeeds" 0 pr fence 2 --all
+	exits "$case: it succeeds" 0 pr fence b
 	at_most "$case: it does not wait for the drop (ms)" "$(elapsed_ms)" 4000
 	equals "$case: the connection is still kept" "$(drops)" "$drops_before"
 	equals "$case: the other node has no key" "$(registrations b one) $(registrations b two)" "0 0"
@@ -136,7 +136,7 @@ fence_with_silent_path() { # K
 	wait_for_jobs
 	check_recovery
 	equals "$case: both paths keep their keys" "$(registrations a one) $(registrations a two)" "2 2"
-	check "$case: the other node returns" on b pr unfence --all --without-reboot
+	check "$case: the other node returns" on b pr unfence --without-reboot
 }
 
 network 3
@@ -152,13 +152,12 @@ lio_target "$iqn" 1 one two
 lio_portal 1 10.0.2.2
 if [ "${1:-}" = fence ]; then
 	. "$kernel_lib/reservations.sh"
-	arbiter=one reservation=yes
 	lio_portal 1 10.0.3.2
 	start_a
 	attach --portal 10.0.1.2 --portal 10.0.2.2
 	start_node b 2
 	on b attach --portal 10.0.3.2
-	check "the other node joins" wait_until 20 has_registrations b 1 two || exit
+	for disk in one two; do join_disk $disk a b; done
 else
 	start_pathd
 	check "login succeeds" log_in 2

@@ -15,13 +15,13 @@ umask 077
 printf private-client >"$work/initiator.secret"
 printf private-target >"$work/target.secret"
 for k in 1 2; do lio_chap $k bob private-client array private-target; done
+echo "1 a" >"$work/nodes"
 start_pathd - <<TEXT
 [daemon]
 log-level = debug
 [chap]
 target-secret-file = $work/target.secret
 [reservation]
-use = yes
 cluster-id = 0a0b0c0d0e0f
 node-id = 1
 TEXT
@@ -61,7 +61,7 @@ check "both paths recover" wait_until 20 has_active "$map" 2
 check "a program reads the keys" "$scenario_build/tools/pathd-mpathpersist" --in --read-keys "/dev/mapper/$map"
 logs "the step of a caller's key" "reservation $map: caller's key: RESPONSE: .*DONE"
 check "the node registers its key" ctl pr join "$map"
-logs "the step of a reservation" "reservation $map: RESPONSE: joining -> joined"
+logs "the registration" "reservation $map: caller's key: .* 0 -> 0xa0b0c0d0e0f0001"
 
 equals "no secret and no block is logged, as text or in hexadecimal" "$(lines 'private|70726976617465')" 0
 equals "no CHAP key has its value" "$(grep -oE 'CHAP_[A-Z]=[^ ]*' "$work/pathd.log" | cut -d= -f2 | sort -u)" "(hidden)"

@@ -36,7 +36,7 @@ read -r path sd session < <(ctl path list "$one" --json | jq -r '.paths[1] | "\(
 for name in "$dm" "/dev/$dm" "/dev/mapper/$one" "$sd" "/dev/$sd" "$(map_field "$one" wwid)"; do
 	equals "map show accepts $name" "$(map_field "$name" name)" "$one"
 done
-check "commands on stored maps accept a device" eval 'ctl require add "$dm" && ctl require remove "$sd" && ctl pr fences "$dm"'
+check "commands on stored maps accept a device" eval 'ctl require add "$dm" && ctl require remove "$sd"'
 check "path fail accepts a disk" ctl path fail "/dev/$sd"
 equals "that path is disabled" "$(ctl path list --json | jq -r '.paths[] | select(.state == "admin-failed") | .name')" "$path"
 check "path reinstate accepts a disk" eval 'ctl path reinstate "$sd" && wait_until 10 has_active "$one" 2'

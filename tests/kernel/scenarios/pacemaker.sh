@@ -8,19 +8,18 @@
 network 2
 start_udev
 lio_disk one 64
-arbiter=one
 lio_target "$iqn" 2 one
 start_a
 attach
 start_node b 2
 on b attach
-check "both nodes are registered" eval 'wait_until 60 has_registrations a 2 && wait_until 60 has_registrations b 2'
+join_disk one a b
 
 # ---- the fencing daemon ----
 
 cp "$scenario_build/tools/fence_pathd" /usr/sbin/
-printf '%s\n' "1 localhost" "2 b" >"$work/nodes" # Pacemaker's node name without a cluster
-parameters=(--option "nodes=$work/nodes" --option "socket=$pathd_run/pathd.sock")
+printf '%s\n' "1 localhost" "2 b" >"$work/cluster-nodes" # Pacemaker's node name without a cluster
+parameters=(--option "nodes=$work/cluster-nodes" --option "socket=$pathd_run/pathd.sock")
 mkdir -p /dev/shm
 mount -t tmpfs shm /dev/shm # for IPC with its clients
 spawn fenced.log /usr/lib/pacemaker/pacemaker-fenced --stand-alone --logfile "$work/pacemaker.log"

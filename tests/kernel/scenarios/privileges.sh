@@ -22,15 +22,13 @@ if [ "$1" = init ]; then
 	cat >/etc/pathd/pathd.conf <<-CONF
 		[session]
 		path-timeout = 5s
-		[map]
-		reservation = yes
 		[reservation]
-		use = yes
 		cluster-id = aabbccccbbaa
 		node-id = 1
 		[nbd]
 		socket-group = disk
 	CONF
+	echo "1 a" >/etc/pathd/nodes
 	systemd-sysusers "$PATHD_SOURCE/packaging/sysusers.conf" >>/out/log 2>&1
 	become_systemd "$here/privileges.sh"
 fi
@@ -118,7 +116,8 @@ kernel_plane() {
 	check "discovery and a CHAP login succeed" eval 'ctl portal add 10.0.1.2 && ctl portal add 10.0.2.2 &&
 		ctl login "$iqn" --user bob --secret-file /etc/pathd/ours --persistent' || return
 	check "a map with two paths is created" wait_map 2 30 || return
-	check "the reservation key is registered" wait_until 20 has_key
+	check "the node joins" ctl pr join "$map"
+	check "the reservation key is registered" has_key
 	check "a write to the map succeeds" writes
 	check_exporter
 	check_qemu_helper

@@ -124,10 +124,10 @@ create shared "$wwid" "${disks[@]}"
 map=shared
 check "an adopted cluster disk has a key on both paths" wait_until 20 eval 'has_usable shared 2 && has_registered 2'
 check "writes succeed" write 20
-start_node b 2 "arbiter = $wwid"
+start_node b 2
 on b ctl login "$iqn" --portal 10.0.3.2 --no-discovery >/dev/null
-check "node b joins" wait_until 5 on b pr join "$wwid" || exit
-exits "node b fences node a" 0 on b pr fence 1 "$wwid"
+join_disk one b
+exits "node b fences node a" 0 on b pr fence a
 check "node a reports that it is fenced" wait_until 10 is_state fenced
 settle
 dmsetup remove --retry shared

@@ -4,7 +4,6 @@
 # has completed. The LUN is backed by a device that can be suspended.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
-reservation=yes # the nodes join at their login
 
 network 2
 start_udev
@@ -27,7 +26,7 @@ attach
 check "a map with two paths is created" wait_map 2 60 || exit
 start_node b 2
 on b attach
-check "both nodes are registered" on b wait_until 60 has_keys aabbccccbbaa0001 aabbccccbbaa0002
+join_disk slow a b
 socket="nbd+unix:///?socket=$work/b/run/nbd/$map.sock"
 
 dmsetup suspend --noflush --nolockfs slow
@@ -41,7 +40,7 @@ in_flight() {
 }
 check "32 writes are in flight" wait_until 60 in_flight
 (nap 3; epoch_ms >"$work/resumed"; dmsetup resume slow) &
-exits "node b fences node a" 0 on b pr fence 1 "$map"
+exits "node b fences node a" 0 on b pr fence a
 at_least "the fence does not complete while the writes are blocked" "$(epoch_ms)" "$(cat "$work/resumed")"
 check "node b overwrites the same blocks" qemu-io -f raw -c "write -P 34 0 128k" "$socket" || { end_node b; exit 1; }
 wait $victim

@@ -5,7 +5,6 @@
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 needs tgtd iscsid
-reservation=yes
 
 nexus_of() { ctl session list --json | jq ".sessions[] | select(.portal == \"10.0.$1.2:3260\") | .nexus"; } # K
 cluster_disk() { disks_of "$1" | cut -d" " -f1; } # K: LUN 1
@@ -54,8 +53,9 @@ for k in 1 2; do
 done
 check "iscsid logs in" iscsiadm -m node -L all
 check "the cluster disk has a map" wait_map 2 20 || exit
-check "both paths are registered" wait_until 10 has_registered 2
 check "pr join warns about the reconnects of iscsid" eval 'ctl pr join "$map" 2>"$work/join.err" && grep "warning: .*$map.*iscsid" "$work/join.err"'
+check "node a reserves the LUN" pr unfence
+check "both paths are registered" wait_until 10 has_registered 2
 refused "lun attach refers to iscsiadm" "iscsiadm -m session --rescan" 1 ctl lun attach "$iqn" 2
 check "the kernel holds the I/O of a failed session for 5 s" wait_until 10 timeouts_are 5
 
@@ -84,7 +84,7 @@ check "both paths have their keys" wait_until 30 is_recovered
 check "later writes succeed" write 20
 
 wwid=$(ctl map list --json | jq -r '.maps[0].wwid')
-start_node b 2 "arbiter = $wwid"
+start_node b 2
 on b ctl login "$iqn" --portal 10.0.3.2 --no-discovery >/dev/null
 check "node b joins" wait_until 5 on b pr join "$wwid" || exit
 check_json "its own session to that target needs no warning" 0 '[.reservations[].reconnect_fails_writes] == [null]' on b pr status
@@ -92,7 +92,7 @@ failed_us=${EPOCHREALTIME/./}
 check "one session fails" disconnect 1
 check "the session list shows the time of that failure" wait_until 10 json_matches 0 \
 	"any(.sessions[]; .state == \"reconnecting\" and .since_us >= $failed_us)" ctl session list
-exits "node b fences node a meanwhile" 0 on b pr fence 1 "$wwid"
+exits "node b fences node a meanwhile" 0 on b pr fence a
 fault refuse off 1
 check "node a reports that it is fenced" wait_until 10 eval 'is_logged_in && is_state fenced'
 check "iscsid also reconnects the other session" reconnect 2

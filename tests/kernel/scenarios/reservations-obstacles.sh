@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests obstacles to reservations: foreign keys, a SCSI-2 reservation, and a LUN with missing or partial
-# reservation support. A tcm_loop disk acts as another initiator, to which the test sends commands directly.
-# Checks with the same number belong to one test case.
+# Tests obstacles to reservations: foreign keys, a duplicate ID, a SCSI-2 reservation, and a target that cannot
+# store registrations. A tcm_loop disk acts as another initiator, to which the test sends commands directly.
+kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
-reservation=yes # the nodes join at their login
+reservation=yes node_list=1=a
 
 network 2
 start_udev
@@ -38,47 +38,52 @@ start_a
 attach
 check "pathd lists a map for the LUN" wait_until 60 eval '[ -n "$(maps)" ]'
 map=$(maps)
-check "the reservation state is foreign" wait_until 60 is_state foreign
 exits "pr join is refused" 6 pr join "$map"
 equals "no key is registered" "$(registrations a) $(generation)" "0 $before"
 equals "no path is active" "$(active_paths "$map")" 0
 check "the foreign key is unregistered" wait_until 20 other_key 0 # a unit attention can fail the first attempt
-nap 12
-check "the state stays foreign after the key is removed" is_state foreign
-exits "an explicit pr join succeeds" 0 pr join "$map"
+exits "pr join succeeds without it" 0 pr join "$map"
 check "both paths are active" wait_map 2 60
 start_node c 1
 on c attach
-before=$(generation)
-check "a second node with the same ID detects the duplicate" on c wait_until 60 is_state duplicate-id
-equals "the duplicate node registers no key" "$(registrations c) $(generation)" "0 $before"
+check "node c has a map" on c wait_until 6 has_states unregistered
+exits "a second node with the same ID cannot join" 6 on c pr join --all
+exits "it cannot unfence itself either" 6 on c pr unfence
+equals "the duplicate node registers no key" "$(registrations c)" 0
 end_node c
 
 # ---- events on the LUN ----
 
-listed=$(<"$lio/core/fileio_0/one/pr/res_pr_registered_i_pts")
+refused "a declared cluster disk cannot be left" "reservation = yes" 1 pr leave "$map"
+sed -i '/^reservation = yes/d' "$work/pathd.conf"
+check "the declaration is removed" ctl reload
+listed() { sed 's/ PRgen.*//' "$lio/core/fileio_0/one/pr/res_pr_registered_i_pts"; }
+before=$(listed)
+traffic_iops=10
 check "background I/O starts" start_traffic 60
 check "the other initiator resets the LUN" sg_reset --device $other
 nap 2
 stop_traffic "no I/O error"
 check "the node is still joined" is_state joined
-equals "the registrations are unchanged" "$(<"$lio/core/fileio_0/one/pr/res_pr_registered_i_pts")" "$listed"
+equals "the registrations are unchanged" "$(listed)" "$before"
 
+settle
 exits "pr leave succeeds" 0 pr leave "$map"
 clear_attentions >/dev/null 2>&1
 check "the other initiator takes a SCSI-2 reservation" reserve_6
-check "the reservation state is blocked" wait_until 60 is_state blocked
+exits "pr join reports the conflict" 8 pr join "$map"
 equals "the sessions stay logged in" "$(sessions_up)" 2
 check "the SCSI-2 reservation is released" release_6
-check "the state returns to unregistered" wait_until 60 is_state unregistered
 exits "pr join succeeds" 0 pr join "$map"
 check "a write succeeds" wait_until 30 write
+settle
 exits "pr leave succeeds" 0 pr leave "$map"
 
 mv /etc/target/pr /etc/target/away
 exits "the target cannot store registrations: pr join succeeds" 0 pr join "$map"
 equals "both paths are registered" "$(registrations a)" 2
 check "a write succeeds" wait_until 30 write
+settle
 exits "pr leave succeeds" 0 pr leave "$map"
 equals "no registration is left" "$(registrations a)" 0
 mv /etc/target/away /etc/target/pr

@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests reservations with two sessions to one portal group, a port in standby, a LUN without reservation
-# support, and a reservation that blocks READ CAPACITY. Checks with the same number belong to one
-# test case.
+# support, and a reservation that blocks READ CAPACITY.
+kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
-reservation=yes # the nodes join at their login
 
 network 2
 start_udev
@@ -31,32 +30,32 @@ log_in_to() { # TARGET: sets $map to the new map
 	iqn=$1 attach
 	wait_until 30 eval '[ "$(maps)" != "$before" ]'
 	map=$(grep -vxF "${before:-none}" <<<"$(maps)")
-	wait_until 30 test -b "/dev/mapper/$map"
 }
 
 # ---- two sessions to one portal group ----
 
 log_in_to "$iqn-one"
-check "the node joins" wait_until 60 is_state joined
-check "both paths are active" wait_until 60 has_active "$map" 2
+check "the node joins and reserves" pr unfence "$map"
+check "both paths are active" wait_until 6 find_map_of one 2
 check "100 writes succeed" write 100
 equals "both sessions are registered" "$(registrations a)" 2
 equals "APTPL is active on the LUN" \
 	"$(<"$lio/core/fileio_0/one/pr/res_aptpl_active")" "APTPL Bit Status: Activated"
-start_node b 2
+start_node b 2 'aptpl = yes'
 iqn=$iqn-one on b attach
-check "node b joins" wait_until 60 has_registrations b 2
-exits "node b fences node a" 0 on b pr fence 1 "$map"
+on b join_disk one
+exits "node b fences node a" 0 on b pr fence a
 check "node a reports that it is fenced" wait_until 30 is_state fenced
 nap 2
-equals "only one node-fenced event is logged" "$(event_count node-fenced "\"object\":\"$map\"")" 1
+equals "only one event is logged" "$(event_count node-fenced)" 1
 fatal_on_success refused "a write from the fenced node fails" "" 1 write
+exits "pr unfence succeeds" 0 pr unfence --without-reboot
 end_node b
 
 # ---- a port in standby ----
 
 log_in_to "$iqn-aside"
-check "the node joins" wait_until 60 is_state joined
+check "the node joins and reserves" pr unfence "$map"
 equals "the standby path is also registered" "$(registrations a aside)" 2
 check "a write succeeds" wait_until 30 write
 before=$(generation aside)
@@ -68,18 +67,17 @@ equals "the ALUA change causes no new registration" "$(generation aside)" "$befo
 # ---- no reservations ----
 
 log_in_to "$iqn-bare"
-check "the reservation state is unsupported" wait_until 60 is_state unsupported
-check "a write succeeds" wait_until 30 write
-exits "pr fence fails on a LUN without reservation support" 7 pr fence 2 "$map"
+exits "pr join fails on a LUN without reservation support" 7 pr join "$map"
+check "a write succeeds" wait_until 3 write
 
 # ---- another node has an exclusive access reservation ----
 
 start_node c 3 'type = exclusive-access-registrants'
 iqn=$iqn-wide on c attach
-check "node c registers for an exclusive access reservation" wait_until 60 has_registrations c 2 wide
+check "node c takes an exclusive access reservation" on c wait_until 3 pr unfence "$(lio_wwid wide)"
 log_in_to "$iqn-wide"
-check "node a joins although READ CAPACITY fails until it is registered" wait_until 60 is_state joined
-check "both paths are active" wait_until 60 has_active "$map" 2
+check "node a joins although READ CAPACITY fails until it is registered" pr join "$map"
+check "both paths are active" wait_until 6 find_map_of wide 2
 equals "the map has the LUN's size" "$(blockdev --getsize64 "/dev/mapper/$map")" $((48 << 20))
 check "a write succeeds" write
 end_node c

@@ -1,21 +1,12 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The site loses power. LIO returns with the keys that APTPL has preserved, but without ACLs hides each until its node logs in.
-# Node b returns, and must fence node c, which stays off. That needs --force, and c must stay out when it returns.
-# With explicit ACLs, LIO lists all keys immediately, and the fence needs no force.
+# LIO restarts. By default it loses all keys, and the node that returns fences the one that stays off.
+# With explicit ACLs and `aptpl = yes`, it preserves the keys and a fence.
+kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
-printf '2 b\n3 c\n' >/run/nodes
+traffic_iops=10
 
-agent() { # ACTION [NODE]
-	"$scenario_build/tools/fence_pathd" --socket="$pathd_run/pathd.sock" --nodes=/run/nodes --action="$1" ${2:+--plug="$2"}
-}
-has_states() { [ "$(pr status --json | jq -r '[.reservations[].state] | join(" ")')" = "$*" ]; }
-writes() { # to the data LUN
-	local map
-	map=$(ctl map list --json | jq -r '.maps[] | select(.serial == "serial-one") | .name')
-	timeout 30 qemu-io -f raw -c "write -P 34 1M 4k" "nbd+unix:///?socket=$pathd_run/nbd/$map.sock"
-}
 acls=()
 add_acl() { # NODE
 	local k lun acl
@@ -27,13 +18,11 @@ add_acl() { # NODE
 		done
 	done
 }
-# Prints the number of registrations that READ KEYS shows for a node. Only the arbiter preserves its keys.
-listed() { on b pr status --json | jq "[.reservations[].keys[] | select(.node == $1) | .registrations] | add // 0"; } # ID
 # Loads the APTPL records that LIO has saved, as targetcli does.
-array_start() { # DISK…
+array_start() {
 	local disk line record k node
 	for k in 1 2; do fault refuse on $k; done
-	for disk in "$@"; do
+	for disk in a1 one; do
 		lio_disk "$disk" 64
 		[ -f "/etc/target/pr/aptpl_serial-$disk" ] || continue
 		while read -r line; do
@@ -44,7 +33,7 @@ array_start() { # DISK…
 			esac
 		done < <(perl -0 -ne 'chomp; print; exit' "/etc/target/pr/aptpl_serial-$disk")
 	done
-	lio_target "$iqn" 2 "$@"
+	lio_target "$iqn" 2 a1 one
 	for node in "${acls[@]}"; do add_acl "$node"; done
 	for k in 1 2; do fault refuse off $k; done
 }
@@ -54,61 +43,81 @@ array_stop() {
 		fault refuse on $k
 		fault disabled on $k
 	done
+	if [ ${#acls[@]} -gt 0 ]; then
+		rm "$lio"/iscsi/*/tpgt_*/acls/*/lun_*/lun
+		rmdir "$lio"/iscsi/*/tpgt_*/acls/*/lun_* "$lio"/iscsi/*/tpgt_*/acls/*
+	fi
 	lio_end
 }
-power_failure() { # only node b returns
-	end_node b KILL
-	end_node c KILL
+power_failure() { # [NODE…]: the array returns with ACLs for these nodes
+	settle
+	power_off a
+	power_off b
 	array_stop
-	array_start quorum one
-	boot_node b
+	acls=("$@")
+	array_start
+}
+all_keys() { echo "$(nodes_with_keys a1), $(nodes_with_keys)"; }
+b_stays_out() { # CASE
+	check "$1: node b logs in" on b wait_until 6 eval '[ "$(sessions_up)" = 2 ]'
+	check "$1: node b waits for an unfence" on b wait_until 6 has_states unregistered unregistered
+	cannot_write "$1: node b cannot write" b one
+	equals "$1: only node a has keys" "$(all_keys)" "1, 1"
 }
 
 network 2
-array_start quorum one
-arbiter=quorum
+start_udev
+array_start
+start_a
+attach
 start_node b 2
-start_node c 3
-for node in b c; do
-	on $node attach
-	[ $node != b ] || on b join_disk one
-	check "node $node joins" on $node wait_until 20 has_states joined joined || exit
-done
-check "monitor succeeds" on b agent monitor
-check "node c has read the keys of node b" on c pr verify --all
+on b attach
+for disk in a1 one; do join_disk $disk a b; done
+
+# ---- without ACLs ----
 
 power_failure
-check "node b cannot exclude a fence, and waits" on b wait_until 20 has_states unregistered unregistered
-check "status names the command" on b eval 'ctl status | grep "pathctl pr unfence --all"'
+boot_node a
+check "node a waits for an unfence" wait_until 6 has_states unregistered unregistered
+check "status names the command" eval 'ctl status | grep "pathctl pr unfence"'
+check "node a is unfenced" agent on a
+check "node a fences node b" agent off b
+check "monitor succeeds" agent monitor
+check "node a writes" wait_until 3 write_to one
+boot_node b
+b_stays_out "no ACLs"
 check "node b is unfenced" on b agent on b
-equals "LIO hides the keys of node c" "$(listed 3)" 0
-refused "monitor reports that a fence would fail" --force 1 on b agent monitor
-refused "the fence fails, and names --force" --force 1 on b agent off c
-exits "a forced fence succeeds" 0 on b pr fence 3 --all --force
-check "monitor succeeds again" on b agent monitor
-check "node b writes" on b writes
+check "node b writes" on b wait_until 3 write_to one
 
-boot_node c
-check "node c waits for an unfence" on c wait_until 20 has_states unregistered unregistered
-echo "# PRGENERATION of the arbiter: $(generation quorum)"
-at_least "although the arbiter lists its key" "$(registrations c quorum)" 1
-fatal_on_success refused "node c cannot write" "ermitted|ermission|failed" 1 on c writes
-check "node c is unfenced" on c agent on c
-check "node c writes" on c writes
+# ---- with ACLs; the setting reaches disks that are already joined, and survives a reconnect ----
 
-for node in b c; do
-	check "node $node has a key on both paths" wait_until 20 has_registrations $node 2 quorum
+power_failure a b
+for node in a b; do
+	boot_node $node
+	check "ACLs: node $node is unfenced" at $node agent on $node
 done
-acls=(b c)
-power_failure
-check "ACLs: node b waits" on b wait_until 20 has_states unregistered unregistered
-check "ACLs: node b is unfenced" on b agent on b
-equals "ACLs: LIO lists the keys of node c" "$(listed 3)" 2
-check "ACLs: monitor succeeds" on b agent monitor
-check "ACLs: the fence needs no force" on b agent off c
-boot_node c
-check "ACLs: node c waits for an unfence" on c wait_until 20 has_states unregistered unregistered
-check "ACLs: node c has logged in on both paths" on c wait_until 20 eval '[ "$(sessions_up)" = 2 ]'
-equals "ACLs: no key of node c has returned" "$(registrations c quorum)" 0
+for node in a b; do
+	at $node eval 'echo "aptpl = yes" >>"$work/pathd.conf"'
+	check "ACLs: node $node sets aptpl" at $node ctl reload
+done
+ctl session drop "$(ctl session list --json | jq -r '.sessions[0].id')" >&2
+nap 3
+check "ACLs: node a has both paths" wait_until 6 find_map_of one 2
+equals "ACLs: APTPL is active" "$(sort -u "$lio"/core/fileio_0/*/pr/res_aptpl_active)" "APTPL Bit Status: Activated"
+
+check "background I/O starts" start_traffic 600
+power_off b
+array_stop
+array_start
+check "ACLs: both paths return" wait_until 6 eval 'has_registered 2 && has_active "$map" 2'
+check "ACLs: I/O completes after the restart" io_completes
+stop_traffic "no I/O error"
+equals "ACLs: LIO lists the keys of the dead node" "$(all_keys)" "1 2, 1 2"
+check "ACLs: monitor succeeds" agent monitor
+check "ACLs: node a fences node b" agent off b
+array_stop
+array_start
+boot_node b
+b_stays_out ACLs
+check "ACLs: node a writes after the second restart" write 20
 end_node b
-end_node c

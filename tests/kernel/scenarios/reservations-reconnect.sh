@@ -36,10 +36,10 @@ load_modules ext4
 truncate -s 16M /tmp/one.img /tmp/two.img
 start_tgtd && tgt_target 1 "$iqn" && tgt_lun 1 1 /tmp/one.img one && tgt_lun 1 2 /tmp/two.img two && tgt_open 1 || exit
 tgt --op update --mode logicalunit --tid 1 --lun 2 --params product_id=PLAIN
-reservation=yes start_a '[claim]' 'exclude = */PLAIN'
+node_list=1=a start_a '[claim]' 'exclude = */PLAIN'
 attach
 check "the cluster disk has a map" wait_map 1 20 || exit
-check "the node joins" wait_until 10 is_state joined
+check "the node joins" pr join "$map"
 check "a write that is in flight during a reconnect succeeds" write_during_reconnect
 
 check "the other LUN is a plain disk" wait_until 10 find_plain || exit

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Soak test with two nodes, a data LUN and an arbiter. Node a writes while its paths fail, its pathd is killed
-# and its key changes. Then b fences a, and no write of a may reach the medium until a is unfenced.
+# Soak test with two nodes and two cluster disks. Node a writes while its paths fail and its pathd is killed.
+# Then b fences a, and no write of a may reach the medium until a is unfenced.
 # Usage: reservations-soak.sh [SECONDS [SEED]]. To run it for half an hour:
 #   tests/kernel/boot --limit 2400 tests/kernel/scenarios/reservations-soak.sh 1800
 . "$(dirname "$0")/../lib.sh" "$@"
@@ -15,21 +15,18 @@ read_medium() { "$PATHD_SOURCE/tests/cluster/stamps.py" read "$medium" 0 2>&1; }
 network 2
 start_udev
 lio_disk one 64 loop
-lio_disk quorum 4
-arbiter=quorum
-lio_target "$iqn" 2 one quorum
+lio_disk a1 4
+lio_target "$iqn" 2 one a1
 medium=$(cat "$work/one.loop")
 start_a
 attach
-join_disk one
 check "the data LUN has a map with two paths" wait_until 60 find_map_of one 2 || exit
 start_node b 2
 on b attach
-check "both nodes are registered" wait_until 60 has_registrations b 2
+for disk in a1 one; do join_disk $disk a b; done
 
 # ---- disruptions ----
 
-id=1
 cut() { # KIND: briefly fails one of the two paths
 	local path=$((1 + RANDOM % 2))
 	fault "$1" on $path
@@ -39,24 +36,15 @@ cut() { # KIND: briefly fails one of the two paths
 restart() {
 	kill_pathd
 	nap 0.$((RANDOM % 10))
-	node_conf a $id >"$work/pathd.conf"
 	start_pathd
 }
-state_is_known() { [ "$(state)" != unknown ]; }
-change_key() { # changes the node ID; a fenced node registers the new key when it is unfenced
-	id=$((4 - id)) # 1 or 3
-	restart
-	wait_until 60 state_is_known
-	is_state fenced || wait_until 60 pr rekey --all || fail "node a changes its key" "$(pr rekey --all 2>&1)"
-}
 random_event() {
-	case $((RANDOM % 6)) in
+	case $((RANDOM % 5)) in
 	0) cut reset ;;
 	1) cut refuse ;;
 	2) cut black ;;
 	3) restart ;;
-	4) change_key ;;
-	5) nap 1 ;;
+	4) nap 1 ;;
 	esac
 }
 
@@ -74,7 +62,7 @@ round() {
 	random_event
 	random_event
 	# A fence with an unknown outcome has not completed, so b retries.
-	wait_until 60 on b pr fence $id --all || fail "node b fences node a" "$(on b pr fence $id --all 2>&1)"
+	wait_until 60 on b pr fence a || fail "node b fences node a" "$(on b pr fence a 2>&1)"
 	fenced=$(read_medium) || fail "the stamps on the medium are valid" "$fenced"
 	wait $writer
 	written=$(tail -1 "$work/written")

@@ -1,26 +1,30 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Tests two nodes on one LIO LUN. A path must be registered before it handles I/O, after any kind of
-# failure, and a restart changes nothing. Checks with the same number belong to one test case.
+# failure, and a restart changes nothing.
+kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
-reservation=yes # the nodes join at their login
+reservation=yes
 
 traffic_iops=20
 network 2
 start_udev
 lio_disk one 64
 lio_target "$iqn" 2 one
-listed() { echo "$(<"$lio/core/fileio_0/one/pr/res_pr_registered_i_pts")"; }
+listed() { sed "s/ PRgen.*//" "$lio/core/fileio_0/one/pr/res_pr_registered_i_pts" | sort; } # the test of a path changes PRgen
 
 fault refuse on 2
 start_a
 attach
-check "a map with one path is created" wait_map 1 60 || exit
-check "the node joins automatically" wait_until 30 is_state joined
+check "the declared cluster disk has a map" wait_until 6 has_states unregistered || exit
+map=$(maps)
+equals "no path is active before the join" "$(active_paths "$map") $(registrations a)" "0 0"
+exits "pr join --all succeeds" 0 pr join --all
+check "the first path becomes active" wait_map 1 6 || exit
 start_node b 2
 on b attach
-check "node b joins" wait_until 60 has_registrations b 1
+on b join_disk one
 check "background I/O starts" start_traffic 600
 fault refuse off 2
 check "a second path becomes active" wait_until 60 has_active "$map" 2
@@ -55,24 +59,11 @@ check "it becomes active again" wait_until 30 eval 'has_registered 2 && has_acti
 check "writes succeed again" write 100
 before=$(listed)
 
-exec {user}<"/dev/mapper/$map"
-fails_with "pr leave is refused while the map is open" "map-in-use:is in use" ctl pr leave "$map"
-equals "the refused leave removes no registration" "$(listed)" "$before"
-exits "pr leave --force succeeds while the map is open" 0 pr leave "$map" --force
-exits "pr join succeeds after the forced leave" 0 pr join "$map"
-check "mpathpersist unregisters while the map is open" "$scenario_build/tools/pathd-mpathpersist" --out --register \
-	--param-rk=aabbccccbbaa0001 --param-sark=0 "/dev/mapper/$map"
-exits "pr join succeeds after mpathpersist" 0 pr join "$map"
-exec {user}<&-
-exits "pr leave succeeds on node a" 0 pr leave "$map"
-equals "node a has no registration after pr leave" "$(registrations a)" 0
-second=/dev/$(disks_of 2)
-check "another key is registered on one path" sg_persist --out --register --param-sark=aabbccccbbaa0063 "$second"
-exits "pr join still succeeds" 0 pr join "$map"
-equals "only the other path is registered" "$(registered)" 1
-read -r _ _ written <<<"$(sectors "$second")"
-check "100 writes succeed" write 100
-equals "no write uses the path with the other key" "$(sectors "$second" | cut -d' ' -f3)" "$written"
-sg_persist --out --register --param-rk=aabbccccbbaa0063 --param-sark=0 "$second" >/dev/null
-check "the path is enabled after the other key is removed" wait_until 60 has_active "$map" 2
+# ---- a reboot without a cluster manager ----
+
+settle
+reboot_node a
+check "both paths return after a reboot, without a command" wait_map 2 6
+check "writes succeed after the reboot" write 100
+equals "the reboot has not changed the registrations" "$(listed)" "$before"
 end_node b

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""The scripted target and the daemons of one run. Sockets replace pathctl and jq, to save CPU time."""
+"""The scripted target and the daemons of one run. Sockets replace jq and most calls of pathctl, to save CPU time."""
 
 import contextlib
 import json
@@ -102,7 +102,7 @@ class Array(Server):
 class Node(Server):
     def __init__(self, directory, name, build, plane, settings):
         home = f"{directory}/{name}"
-        self.name = name
+        self.name, self.pathctl = name, f"{build}/tools/pathctl"
         os.makedirs(f"{home}/state", exist_ok=True)
         text = f"""[initiator]
             name = iqn.2026-01.org.example:{name}
@@ -113,6 +113,8 @@ class Node(Server):
             {settings}"""
         with open(f"{home}/pathd.conf", "w") as config:
             config.writelines(line.strip() + "\n" for line in text.splitlines())
+        with open(f"{home}/nodes", "w") as nodes:
+            nodes.write("1 a\n2 b\n")
         super().__init__([f"{build}/pathd/pathd", "--plane", plane, "--config", f"{home}/pathd.conf",
                           "--run-dir", f"{home}/run", "--state-dir", f"{home}/state"],
                          f"{directory}/{name}.log", f"{home}/run/pathd.sock")
@@ -123,6 +125,11 @@ class Node(Server):
         if "error" in reply or reply["parameters"].get("fault"):
             raise Failure(f"node {self.name}: {method} {parameters}: {reply}")
         return reply["parameters"]
+
+    def pr(self, *words, status=0):
+        result = subprocess.run([self.pathctl, "pr", *words], env={**os.environ, "PATHD_SOCKET": self.socket_path},
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+        expect(f"node {self.name}: pr {words}: {result.stdout!r}: exit status", result.returncode, status)
 
     def paths(self, lun):
         return [path for path in self.call("ListPaths")["paths"] if path["lun"] & 0x3FFF == lun]

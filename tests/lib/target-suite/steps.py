@@ -149,14 +149,20 @@ def drain(run):
 
 
 def start_member(run, name, node_id):
+    # scenarios/fence-spdk.sh tests the refusal without the quirk.
     node = run.start_node(name, f"""[reservation]
-        use = {"auto" if name == "a" else "yes"}
         cluster-id = aabbccccbbaa
         node-id = {node_id}
         check-interval = 1s
-        arbiter = {run.arbiter_wwid}""")
+        [device "INTEL/*"]
+        quirks = isolates-keys""")
     log_in(run, node)
+    wait_for_paths(run, node)
     return node
+
+
+def map_names(run, node):
+    return [node.map(lun)["name"] for lun in run.luns]
 
 
 def expect_members(run, *nodes):
@@ -171,29 +177,26 @@ def has_disks(run, node):
     return all(path["device"] for lun in run.luns for path in node.paths(lun))
 
 
-def join_as(run, name, node_id):
+def join_as(run, name, node_id, command):
     node = start_member(run, name, node_id)
     if name == "a":  # the kernel reads the cache mode of the disks while they have no key
-        wait_for_paths(run, node)
         wait_for("the kernel's disks", lambda: run.plane == "engine" or has_disks(run, node))
-        expect("the node has joined", node.reservation(run.disk)[0] == "joined", False)
-    for lun in (run.arbiter, run.disk):
-        node.call("ChangeReservation", action="join", map=node.map(lun)["name"])
+    node.pr(command, *map_names(run, node))
     expect_members(run, node)
-    wait_for("a reservation", lambda: "type=0" not in run.array("keys", run.disk))
+    expect("a reservation", "type=0" not in run.array("keys", run.disk), True)
     flush(run, node)
     return node
 
 
 def join(run):
     """two nodes join, one of them after the LUNs were reserved"""
-    run.arbiter_wwid = run.a.map(run.arbiter)["wwid"]
     run.a.call("Logout", everything=True)
     expect("exit status", run.nodes.pop().stop(), 0, Fatal)
+    # An unfence reserves without waiting for the other node.
     if run.layout == "shared":
-        run.a, run.b = join_as(run, "a", 1), join_as(run, "b", 2)
+        run.a, run.b = join_as(run, "a", 1, "unfence"), join_as(run, "b", 2, "join")
     else:
-        run.b, run.a = join_as(run, "b", 2), join_as(run, "a", 1)
+        run.b, run.a = join_as(run, "b", 2, "unfence"), join_as(run, "a", 1, "join")
 
 
 def interrupt(run, sessions, *command):
@@ -238,22 +241,21 @@ def resize_without_key(run):
 
 def fence(run):
     """each node fences the other during a write, and an unfence restores its access"""
-    needs_force = run.script["reservations"] == "spdk"  # scenarios/fence-spdk.sh tests the refusal
     for survivor, fenced, node_id in ((run.a, run.b, 2), (run.b, run.a, 1)):
         before = len(run.array.logged("^holding"))
         write = background.submit(write_fails, fenced, run.disk, page(f"slow 1500;{node_id}"))
         wait_for("a write in the backing store", lambda: len(run.array.logged("^holding")) > before)
-        survivor.call("ChangeReservation", action="fence", node=node_id, force=needs_force)
+        survivor.pr("fence", fenced.name)
         overwrite(run, survivor)
         write.result()
         for lun in run.luns:
             expect("the fenced node's write fails", write_fails(fenced, lun, page("fenced")), True, Fatal)
-        wait_for("membership", lambda: fenced.call("ListMembers")["membership"], "fenced")
+        wait_for("the state", lambda: fenced.reservation(run.disk), ("fenced", 0))
         survivor.verify(run.disk, PAGE, page("new"))
         wait_for("clients", lambda: sum(fenced.map(lun)["stats"]["clients"] for lun in run.luns), 0)
         if fenced is run.a:
             resize_without_key(run)
-        fenced.call("ChangeReservation", action="unfence", without_reboot=True)
+        fenced.pr("unfence", "--without-reboot")
         expect_members(run, fenced, survivor)
         flush(run, fenced)
 
@@ -271,10 +273,10 @@ def replace(run):
     run.nodes.remove(run.b)
     run.b.kill()
     run.b = start_member(run, "c", 2)
-    wait_for("the arbiter", lambda: run.b.reservation(run.arbiter)[0], "duplicate-id")
-    reply = run.b.call("ChangeReservation", action="unfence", force=True)
-    if "warning" not in reply["results"][0]["detail"]:
-        wait_for("the old keys are gone", lambda: run.array("keys", run.arbiter).count("2") <= 2)
+    run.b.pr("join", *map_names(run, run.b), status=6)
+    run.a.pr("fence", "b")
+    run.b.pr("unfence")
+    expect("the old keys are gone", run.array("keys", run.disk).count("2") <= 2, True)
     wait_for("an idle target", lambda: is_quiet(run))
     expect_members(run, run.a, run.b)
 

@@ -10,6 +10,8 @@
   status_port    the relative target port that READ FULL STATUS reports for every registration
   capabilities   the response to REPORT CAPABILITIES in hex; without PTPL_C, APTPL is rejected
   all_ports      a registration applies to every I_T nexus of its initiator
+  slot_keys      as in FreeBSD's CTL, a registration belongs to a numbered slot of its target port. An initiator
+                 port gets the next slot with its first command. Requires status=none.
   max_keys       the number of registrations for each LUN
   out_ms         the target executes one PERSISTENT RESERVE OUT at a time, and each takes this long
   self_preempt   a preempt of the sender's own key that does not take the reservation "removes" (default)
@@ -44,6 +46,9 @@ def illegal(asc, ascq=0):
 def registrant(session):
     if session.portal_script("all_ports", False):
         return Registrant(session.initiator, b"", 0, 0)
+    if session.portal_script("slot_keys", False):
+        slots = session.portal["slots"]
+        return Registrant("", b"", session.port, slots.setdefault((session.initiator, session.isid), len(slots)))
     login = session.tsih if session.portal_script("reservations", None) == "spdk" else 0
     return Registrant(session.initiator, session.isid, session.port, login)
 

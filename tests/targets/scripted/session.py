@@ -257,6 +257,7 @@ class Session:
         if (pdu.opcode == 0x01 and pdu.header[32] == self.portal_script("slow_opcode", None)
                 and self.portal_script("slow_opcode_action", pdu.header[33]) == pdu.header[33]
                 and self.portal_script("slow_opcode_lba", lba) == lba):
+            self.note("slow command")
             await asyncio.sleep(self.portal_script("slow_opcode_ms", 0) / 1000)
         elif slow_ms and pdu.opcode == 0x01 and pdu.flags & 0x20:
             self.writing = True

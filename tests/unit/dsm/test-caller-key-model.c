@@ -859,6 +859,43 @@ static void check_refused_path(bool rejects)
 	CHECK(!dsm_caller_is_refused(&host->caller, 1, host->logins[1]));
 }
 
+/* The configured APTPL bit reaches the LUN without a request, but only with ->overrides_flags. */
+static void check_overridden_flags(void)
+{
+	struct host *host = &hosts[0];
+
+	do
+		start_as_holder();
+	while (lun.quirks == SIM_TGT);
+	for (unsigned int i = 0; i < 3; i++) {
+		host->caller.config = (struct dsm_caller_config){ .flags = i < 2 ? SCSI_PR_APTPL
+										 : 0,
+								  .overrides_flags = i > 0 };
+		report_paths(host);
+		for (uint32_t path = 0; path < PATHS; path++)
+			CHECK(allows_io(host, path));
+		settle(0, false);
+		CHECK(lun.aptpl == (i == 1) && (host->disk.flags == SCSI_PR_APTPL) == (i == 1));
+		CHECK(sim_lun_count(&lun, 0x77) == PATHS && holder_key(&lun) == 0x77);
+	}
+}
+
+/* New flags do not restore a key whose preempt the host has yet to notice. */
+static void check_overridden_flags_after_preempt(void)
+{
+	struct host *host = &hosts[0];
+
+	do
+		start_as_holder();
+	while (lun.quirks == SIM_TGT);
+	call(&hosts[1], SCSI_PR_PREEMPT, 0x88, 0x77);
+	host->caller.config = (struct dsm_caller_config){ .flags = SCSI_PR_APTPL,
+							  .overrides_flags = true };
+	report_paths(host);
+	settle(0, false);
+	CHECK(sim_lun_count(&lun, 0x77) == 0 && host->caller.record.key == 0 && !lun.aptpl);
+}
+
 /* Schedules beyond the default count that have found a bug. */
 static const uint64_t known_seeds[] = {
 	99220, /* the holder unregisters with an unknown outcome, and its port then refuses */
@@ -873,6 +910,8 @@ static void check_fixed_schedules(void)
 	check_slow_refusals();
 	check_refused_path(false);
 	check_refused_path(true);
+	check_overridden_flags();
+	check_overridden_flags_after_preempt();
 	for (uint32_t i = 0; i < 10 * PATHS; i++) /* the target is random */
 		check_release_of_unknown_key(i % PATHS);
 	for (size_t i = 0; i < ARRAY_SIZE(known_seeds); i++) {

@@ -84,8 +84,6 @@ static void check_row(void **state)
 	quirks = dsm_quirks(&identity, row->vendor);
 	assert_int_equal(dsm_has_quirk(quirks->flags, DSM_QUIRK_NO_ORDERED), row->lio);
 	assert_int_equal(dsm_has_quirk(quirks->flags, DSM_QUIRK_CHECKS_AT_EXECUTION), row->lio);
-	assert_int_equal(dsm_has_quirk(quirks->flags, DSM_QUIRK_PREEMPT_KEEPS_SENDER), row->tgt);
-	assert_int_equal(dsm_has_quirk(quirks->flags, DSM_QUIRK_PREEMPT_KEEPS_HOLDER), row->lio);
 	assert_int_equal(dsm_has_quirk(quirks->flags, DSM_QUIRK_PREEMPT_REMOVES_ALL_KEYS),
 			 row->istgt);
 	assert_int_equal(quirks->type,

@@ -53,7 +53,6 @@ static void key_owner_is_classified_and_described(void **state)
 		{ 0x5646000012340001, RESERVATION_KEY_UNKNOWN, "Veritas" },
 		{ 0x4256435300000000, RESERVATION_KEY_UNKNOWN, "Veritas" },
 		{ 0x4150475200000001, RESERVATION_KEY_UNKNOWN, "Veritas" },
-		{ 0x706dffffffff0000, RESERVATION_KEY_UNKNOWN, "temporary pathd key" },
 		{ 0, RESERVATION_KEY_UNKNOWN, "other software" },
 	};
 	char text[32];

@@ -17,39 +17,11 @@
 
 #include "pathd/scsi-reserve.h"
 
-static void reservation_types_are_parsed(void **state)
+static void only_valid_types_have_a_name(void **state)
 {
-	static const struct {
-		const char *text;
-		enum scsi_pr_type type; /* NONE: rejected */
-	} rows[] = {
-		{ "write-exclusive", SCSI_PR_WRITE_EXCLUSIVE },
-		{ "WERO", SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS },
-		{ "wear", SCSI_PR_WRITE_EXCLUSIVE_ALL_REGISTRANTS },
-		{ "8", SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS },
-		{ "none", SCSI_PR_TYPE_NONE },
-		{ "0", SCSI_PR_TYPE_NONE },
-		{ "2", SCSI_PR_TYPE_NONE },
-		{ "05", SCSI_PR_TYPE_NONE },
-		{ "", SCSI_PR_TYPE_NONE },
-	};
-	enum scsi_pr_type type;
-
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		type = SCSI_PR_TYPE_NONE;
-		assert_int_equal(scsi_pr_type_parse(rows[i].text, &type),
-				 rows[i].type ? 0 : -EINVAL);
-		assert_int_equal(type, rows[i].type);
-	}
-	/* The name of every valid type can be parsed back. Obsolete types have no such name. */
-	for (unsigned int number = 0; number < 16; number++) {
-		const char *name = scsi_pr_type_name((enum scsi_pr_type)number);
-		const bool known = (0x1ea >> number) & 1;
-
-		assert_int_equal(scsi_pr_type_parse(name, &type), known ? 0 : -EINVAL);
-		if (known)
-			assert_int_equal(type, number);
-	}
+	for (unsigned int number = 0; number < 16; number++)
+		assert_int_equal(strcmp(scsi_pr_type_name((enum scsi_pr_type)number), "none") != 0,
+				 (0x1ea >> number) & 1);
 }
 
 static void cdbs_and_parameter_list_are_encoded(void **state)
@@ -385,7 +357,7 @@ static void bad_length_in_full_status_returns_eproto(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(reservation_types_are_parsed),
+		cmocka_unit_test(only_valid_types_have_a_name),
 		cmocka_unit_test(cdbs_and_parameter_list_are_encoded),
 		cmocka_unit_test(read_keys_is_decoded_at_any_length),
 		cmocka_unit_test(read_reservation_is_decoded_and_validated),

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Lets nodes join, fence and leave a cluster whose arbiter is the scratch LUN. */
+/* Lets nodes join, fence and leave a cluster whose only cluster disk is the scratch LUN. */
+#include <errno.h>
 #include <inttypes.h>
 #include <json-c/json.h>
 #include <string.h>
 
-#include "base/cleanup.h"
+#include "pathd/reservation-key.h"
 
+#include "lib/cluster-daemon.h"
+#include "lib/cluster.h"
 #include "lib/json.h"
 #include "scratch.h"
 
@@ -40,52 +43,73 @@ static bool start(struct node *node, struct target_check *check, int id, const c
 	const struct node_options options = { .initiator = initiator, .settings = settings };
 
 	snprintf(settings, sizeof(settings),
-		 "[reservation]\nuse = yes\n"
+		 "[map]\nreservation = auto\n[reservation]\n"
 		 "cluster-id = %012" PRIx64 "\nnode-id = %d\n",
 		 check->scratch->cluster_id, id);
 	return node_start(node, check, &options) &&
 	       node_sees_pattern(node, node_active_path(node, 0));
 }
 
-/* @victim_id: 0 unless @action is a fence */
-static bool change(struct node *node, const char *action, int victim_id)
+static const char *map_of(const struct node *node)
 {
-	struct json_object *parameters = node_map_parameters(node);
-
-	json_add_text(parameters, "action", action);
-	if (victim_id)
-		json_add_number(parameters, "node", victim_id);
-	return node_run(node, "ChangeReservation", parameters);
+	return text_of(member_of(node->attached, "map"), "wwid");
 }
 
-/* Until this reload, the node does not follow the keys of the LUN. */
-static bool join(struct node *node)
+static struct cluster_call call_of(const struct node *node)
 {
-	char settings[DSM_WWID_SIZE + 64];
-
-	snprintf(settings, sizeof(settings),
-		 "[map]\nreservation = auto\n[reservation]\narbiter = %s\n",
-		 text_of(member_of(node->attached, "map"), "wwid"));
-	if (!private_daemon_add_settings(&node->daemon, settings))
-		return check_fail(node->check,
-				  "cannot write the configuration of a temporary pathd");
-	return node_run(node, "Reload", NULL) && change(node, "join", 0) &&
-	       node_write_all_paths(node);
+	return (struct cluster_call){ .socket = node->daemon.socket,
+				      .timeout_ms = SCRATCH_CALL_MS,
+				      .wait_ms = CLUSTER_WAIT_MS };
 }
 
-/* The daemon may not have noticed yet that the last NBD connection is closed. */
+/* The node lists only itself, so that its join reserves the LUN. */
+static bool run(struct node *node, uint16_t id, bool force,
+		int (*sequence)(const struct cluster_call *call, struct fault *fault))
+{
+	const struct dsm_node_list nodes = { .count = 1, .nodes = { id } };
+	const char *map = map_of(node);
+	struct cluster_call call = call_of(node);
+	struct fault fault = { 0 };
+
+	call.maps = &map;
+	call.map_count = 1;
+	call.nodes = &nodes;
+	call.force = force;
+	call.without_reboot = sequence == cluster_join; /* its only user is this test */
+	return sequence(&call, &fault) == 0 || check_fail(node->check, "%s", fault.text);
+}
+
+/* A node would refuse to join such a target, but one node alone can test its registrations. */
+static bool confuses_keys(struct target_check *check)
+{
+	return check_has_quirk(check, DSM_QUIRK_INHERITS_KEYS) ||
+	       check_has_quirk(check, DSM_QUIRK_SHIFTS_KEYS);
+}
+
+static bool join(struct node *node, uint16_t id, bool force)
+{
+	return run(node, id, force, cluster_join) && node_write_all_paths(node);
+}
+
+/* The daemon may not have noticed yet that the last NBD connection is closed, so this is forced. */
 static bool leave(struct node *node)
 {
-	struct json_object *parameters = node_map_parameters(node);
 	int remaining;
 
-	json_add_text(parameters, "action", "leave");
-	json_add_flag(parameters, "ignore_users", true);
-	if (!node_run(node, "ChangeReservation", parameters))
+	if (!run(node, SURVIVOR_ID, true, cluster_leave))
 		return false;
 	remaining = scratch_count_keys(node->check);
 	return remaining > 0 ? check_fail(node->check, "%d registrations remain", remaining)
 			     : remaining == 0;
+}
+
+static bool fence_victim(struct node *survivor)
+{
+	const struct cluster_call call = call_of(survivor);
+	struct fault fault = { 0 };
+
+	return cluster_fence(&call, VICTIM_ID, &fault) == 0 ||
+	       check_fail(survivor->check, "%s", fault.text);
 }
 
 /* ---- registration ---- */
@@ -94,12 +118,13 @@ static void test_registration(struct target_check *check, struct node *node)
 {
 	int before;
 
-	if (!join(node)) {
+	if (!join(node, SURVIVOR_ID, confuses_keys(check))) {
 		conclude_failed(check, "no-join", "join and write");
 		return;
 	}
 	before = scratch_count_keys(check);
-	if (!node_reconnect_all_paths(node) || !change(node, "verify", 0)) {
+	if (!node_reconnect_all_paths(node) ||
+	    !run(node, SURVIVOR_ID, confuses_keys(check), cluster_check)) {
 		conclude_failed(check, "no-reconnect", "write after a reconnect");
 		return;
 	}
@@ -150,11 +175,30 @@ static bool rejects_write(struct target_check *check, struct node *victim, struc
 	return command.status == SCSI_RESERVATION_CONFLICT;
 }
 
+/* The victim's key is gone, so a LUN that supports the command returns a conflict. */
+static bool fence_aborts(struct target_check *check, struct node *survivor)
+{
+	const uint64_t cluster_id = check->scratch->cluster_id;
+	const struct scsi_pr_parameters parameters = {
+		.key = reservation_key(cluster_id, SURVIVOR_ID),
+		.service_key = reservation_key(cluster_id, VICTIM_ID),
+	};
+	struct cluster_command command = { 0 };
+	struct fault fault = { 0 };
+
+	if (check_has_quirk(check, DSM_QUIRK_CHECKS_AT_EXECUTION))
+		return false;
+	command.cdb_length = scsi_cdb_pr_out(command.cdb, SCSI_PR_PREEMPT_AND_ABORT,
+					     SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS,
+					     SCSI_PR_OUT_BYTES);
+	scsi_pr_parameters_encode(command.parameters, &parameters);
+	return cluster_daemon_execute(survivor->daemon.socket, map_of(survivor), &command,
+				      SCRATCH_CALL_MS, &fault) != -EOPNOTSUPP;
+}
+
 static void conclude_fenced(struct target_check *check, struct node *survivor, const char *names)
 {
-	cleanup(json_putp) struct json_object *reply = node_call(survivor, "ListFences", NULL);
-	const char *method = text_of(element_of(reply, "fences", 0), "abort_method");
-	const bool has_aborted = strcmp(method, "abort") == 0;
+	const bool has_aborted = fence_aborts(check, survivor);
 
 	conclude(check, VERDICT_OK, has_aborted ? "preempt-and-abort" : "preempt", NULL,
 		 "after PREEMPT%s, the LUN rejects the writes of the fenced node; %s",
@@ -166,12 +210,12 @@ static void test_fence(struct target_check *check, struct node *survivor, struct
 {
 	struct json_object *path;
 
-	/* A survivor that saw the victim register again might not rely on PREEMPT AND ABORT alone. */
-	if (!join(victim) || !node_reconnect_all_paths(victim) || !join(survivor)) {
+	if (!join(victim, VICTIM_ID, false) || !node_reconnect_all_paths(victim) ||
+	    !join(survivor, SURVIVOR_ID, false)) {
 		conclude_failed(check, "no-join", "join and write");
 		return;
 	}
-	if (!change(survivor, "fence", VICTIM_ID)) {
+	if (!fence_victim(survivor)) {
 		conclude_failed(check, "no-fence", "fence another node");
 		return;
 	}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Reads the keys of the scratch LUN, and removes those of the nodes. The observer sends these commands
- * directly, because they must also work on a target on which the daemon's join or leave has failed.
+ * directly, because they must also work on a target on which a node's join or leave has failed.
  */
 #include <unistd.h>
 
@@ -97,8 +97,7 @@ static void preempt_nodes(struct target_check *check, struct json_object *path)
 	uint64_t holder;
 
 	pr_out(check, path, SCSI_PR_REGISTER_AND_IGNORE, 0, key);
-	/* A node that leaves hands its reservation to a key with the node ID 0. */
-	for (uint16_t node_id = 0; node_id < CLEANER_ID; node_id++)
+	for (uint16_t node_id = SURVIVOR_ID; node_id < CLEANER_ID; node_id++)
 		pr_out(check, path, SCSI_PR_PREEMPT, key, reservation_key(cluster_id, node_id));
 	/* On istgt, a reservation outlasts its holder's registration, and only that key releases it. */
 	holder = read_holder(check);

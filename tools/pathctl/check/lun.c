@@ -165,19 +165,15 @@ static void conclude_unsupported(struct target_check *check)
 		 "the LUN does not support persistent reservations, which fencing requires");
 }
 
-/* The daemon rejects PERSISTENT RESERVE IN for a map whose reservations it manages. */
 static void conclude_managed(struct target_check *check, struct json_object *reservation)
 {
 	const char *state = text_of(reservation, "state");
 
-	if (strcmp(state, "unsupported") == 0)
-		conclude_unsupported(check);
-	else if (strcmp(state, "joined") == 0)
+	if (strcmp(state, "joined") == 0)
 		conclude(check, VERDICT_OK, "in-use", NULL,
 			 "this node's key is registered on all usable paths");
 	else
-		conclude(check, strcmp(state, "split") == 0 ? VERDICT_PROBLEM : VERDICT_NOTE,
-			 "not-joined", "see `pathctl pr status`",
+		conclude(check, VERDICT_NOTE, "not-joined", "see `pathctl pr status`",
 			 "the reservation state of the map is '%s'", state);
 }
 
@@ -185,7 +181,6 @@ static void check_capabilities(struct target_check *check)
 {
 	struct scsi_pr_capabilities capabilities = { 0 };
 	struct check_command command;
-	bool full_status;
 
 	if (!check_pr_in(check, SCSI_PR_READ_KEYS, &command)) {
 		if (command_is_unsupported(&command))
@@ -196,7 +191,6 @@ static void check_capabilities(struct target_check *check)
 	}
 	if (check_pr_in(check, SCSI_PR_REPORT_CAPABILITIES, &command))
 		scsi_pr_capabilities_decode(command.data, command.length, &capabilities);
-	full_status = command.status >= 0 && check_pr_in(check, SCSI_PR_READ_FULL_STATUS, &command);
 	if (command.status < 0)
 		conclude_error(check, "read the reservation capabilities");
 	else if (check_has_quirk(check, DSM_QUIRK_SHIFTS_KEYS))
@@ -215,14 +209,10 @@ static void check_capabilities(struct target_check *check)
 	else if (!capabilities.aptpl_capable)
 		conclude(check, VERDICT_NOTE, "no-aptpl", NULL,
 			 "reservations are supported, but the LUN does not report APTPL, so a "
-			 "restart of the target may remove them");
-	else if (!full_status)
-		conclude(check, VERDICT_NOTE, "no-full-status", NULL,
-			 "the LUN rejects READ FULL STATUS, so pathd may not detect two cluster "
-			 "nodes that use the same node ID");
+			 "restart of the target may remove them, and every node must then reboot");
 	else
 		conclude(check, VERDICT_OK, "supported", NULL,
-			 "reservations are supported, with APTPL and READ FULL STATUS");
+			 "reservations are supported, with APTPL");
 }
 
 void check_reservations(struct target_check *check)

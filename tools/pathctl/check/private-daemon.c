@@ -44,7 +44,7 @@ static int find_program(char path[PATH_MAX], struct fault *fault)
 			 places[0], places[1]);
 }
 
-bool private_daemon_add_settings(const struct private_daemon *daemon, const char *settings)
+static bool add_settings(const struct private_daemon *daemon, const char *settings)
 {
 	char path[PRIVATE_DIRECTORY_SIZE + 16];
 	cleanup(closep) int fd = -1;
@@ -69,8 +69,7 @@ static bool write_configuration(const struct private_daemon *daemon, const char 
 		 "[reservation]\nabort = none\n"
 		 "[map]\nalua-switch = no\nreservation = no\n",
 		 daemon->directory, daemon->directory, initiator);
-	return private_daemon_add_settings(daemon, common) &&
-	       private_daemon_add_settings(daemon, settings);
+	return add_settings(daemon, common) && add_settings(daemon, settings);
 }
 
 static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)

@@ -36,9 +36,6 @@ struct private_daemon {
 int private_daemon_start(struct private_daemon *daemon, const char *initiator, const char *settings,
 			 struct fault *fault);
 
-/** Append @settings to the daemon's pathd.conf for its next reload. Returns false on failure. */
-bool private_daemon_add_settings(const struct private_daemon *daemon, const char *settings);
-
 /**
  * private_daemon_stop - log out, stop the daemon, and wait until its directory has been removed.
  *

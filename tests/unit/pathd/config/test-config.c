@@ -127,7 +127,17 @@ static const struct row rows[] = {
 	  "node-id=0: must be 1 to 65535 or empty, test.conf:2" },
 	{ "54: a node ID above the maximum is rejected", "[reservation]\nnode-id = 65536\n",
 	  "node-id=65536: must be 1 to 65535 or empty, test.conf:2" },
-	{ "reservations without IDs are accepted", "[reservation]\nuse = yes\n", NULL },
+	{ "the obsolete option use names its replacement", "[reservation]\nuse = yes\n",
+	  "use: obsolete, so remove the line; `pathctl pr join MAP` makes a LUN a cluster disk, test.conf:2" },
+	{ "so does arbiter", "[reservation]\narbiter = 36\n",
+	  "arbiter: obsolete, so remove the line; fences need no arbiter; run `pathctl pr join MAP` on each node, test.conf:2" },
+	{ "so does abort", "[reservation]\nabort = none\n",
+	  "abort: obsolete, so remove the line; a fence always aborts the node's commands, or resets the LUN, test.conf:2" },
+	{ "so does optional-for-fencing", "[reservation]\noptional-for-fencing = 36\n",
+	  "optional-for-fencing: obsolete, so remove the line; a fence needs all cluster disks, so add power fencing or sbd, test.conf:2" },
+	{ "obsolete quirks are accepted",
+	  "[map]\nquirks = preempt-keeps-sender, preempt-keeps-holder, preempt-reports-clear, access-by-name\n",
+	  NULL },
 	{ "a single-nexus reservation type is rejected", "[reservation]\ntype = write-exclusive\n",
 	  "type=write-exclusive: must be auto, write-exclusive-registrants, "
 	  "exclusive-access-registrants, write-exclusive-all-registrants or "
@@ -289,12 +299,10 @@ static void empty_file_gives_reservation_defaults(void **state)
 	cleanup(config_freep) struct config *config = load("");
 	const struct config_reservation *reservation = &config->reservation;
 
-	assert_int_equal(reservation->use, CONFIG_USE_AUTO);
 	assert_true(reservation->cluster_id == 0 && reservation->node_id == 0);
 	assert_int_equal(reservation->ids_from, CONFIG_IDS_STATIC);
 	assert_int_equal(reservation->type, SCSI_PR_TYPE_NONE);
 	assert_false(reservation->aptpl);
-	assert_int_equal(reservation->abort, DSM_RESERVATION_ABORT_RESET);
 	assert_int_equal(reservation->check_interval_ms, 4000);
 	assert_int_equal(config->map.reservation, CONFIG_RESERVATION_AUTO);
 }
@@ -302,16 +310,14 @@ static void empty_file_gives_reservation_defaults(void **state)
 static void reservation_options_are_parsed(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
-		"[reservation]\nuse = yes\ncluster-id = aa-bb-cc-cc-bb-aa\nnode-id = 0xff\n"
-		"ids-from = corosync\nabort = require\n"
+		"[reservation]\ncluster-id = aa-bb-cc-cc-bb-aa\nnode-id = 0xff\n"
+		"ids-from = corosync\n"
 		"[device \"IET/*\"]\nreservation = no\n");
 	const struct config_reservation *reservation = &config->reservation;
 
-	assert_int_equal(reservation->use, CONFIG_USE_YES);
 	assert_true(reservation->cluster_id == 0xaabbccccbbaa);
 	assert_int_equal(reservation->node_id, 255);
 	assert_int_equal(reservation->ids_from, CONFIG_IDS_COROSYNC);
-	assert_int_equal(reservation->abort, DSM_RESERVATION_ABORT_REQUIRE);
 	assert_false(
 		config_map_for(config, PRODUCT("IET", "VIRTUAL-DISK"), &(struct config_map){ 0 })
 			->reservation);
@@ -611,17 +617,15 @@ static void reload_reports_changed_access_options(void **state)
 	assert_string_equal(config_keep_fixed(open, closed), "daemon.allow-unprivileged-status");
 }
 
-/* A reload must not disable reservations on maps or change any other start-only option. */
+/* A reload must not change a start-only option. */
 static void reload_keeps_start_only_options(void **state)
 {
-	cleanup(config_freep) struct config *old =
-		load("[claim]\ntransports = iscsi\n[reservation]\nuse = yes\n");
+	cleanup(config_freep) struct config *old = load("[claim]\ntransports = iscsi\n");
 	cleanup(config_freep) struct config *new =
 		load("[session]\npath-timeout = 100ms\n[reservation]\naptpl = yes\n");
 
 	assert_string_equal(config_keep_fixed(old, new), "claim.transports");
 	assert_int_equal(new->claim.transports, CONFIG_TRANSPORTS_ISCSI);
-	assert_int_equal(new->reservation.use, CONFIG_USE_YES);
 	assert_int_equal(new->session.timers.path_timeout_ms, 100); /* live options do change */
 	assert_true(new->reservation.aptpl);
 }

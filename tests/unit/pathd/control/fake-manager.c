@@ -461,40 +461,33 @@ int manager_node_set_ids(struct manager *manager, const struct manager_ids_chang
 	return defer_reply(manager, reply, fault);
 }
 
-int manager_reservation_change(struct manager *manager,
-			       const struct manager_reservation_request *order,
-			       const struct manager_reply *reply, struct fault *fault)
+int manager_set_cluster_disk(struct manager *manager, const char *map, bool joined,
+			     const struct manager_reply *reply, struct fault *fault)
 {
-	snprintf(manager->requester, sizeof(manager->requester), "%s", order->requester);
-	note(manager, "reservation %s verb=%d key=%016llx type=%d force=%d", or_none(order->map),
-	     (int)order->request.op, (unsigned long long)order->request.key,
-	     (int)order->request.type, order->request.force);
+	note(manager, "cluster_disk %s joined=%d", map, joined);
 	return defer_reply(manager, reply, fault);
 }
 
-int manager_cluster_join(struct manager *manager, const struct manager_reservation_request *request,
-			 const struct manager_reply *reply, struct fault *fault)
+void cluster_waive_reboot(struct manager *manager)
 {
-	return manager_reservation_change(manager, request, reply, fault);
+	note(manager, "waive_reboot");
+}
+
+/* A search needs two calls. */
+int manager_find_map_user(struct manager *manager, const char *map, uint64_t *search,
+			  struct fault *fault)
+{
+	if (manager_find_map(manager, map, &(uint32_t){ 0 }, fault) < 0)
+		return fault->code;
+	if (*search != 0)
+		return fault_set(fault, -EBUSY, "mounted");
+	*search = 7;
+	return fault_set(fault, -EAGAIN, "not finished");
 }
 
 struct json_object *manager_describe_cluster(struct manager *manager)
 {
-	return json_tokener_parse(
-		"{\"cluster_id\":\"\",\"arbiter\":\"\",\"nodes_source\":\"none\",\"nodes\":[]}");
-}
-
-void manager_keys_reread(struct manager *manager, const struct manager_reply *reply)
-{
-	note(manager, "reread");
-	defer_reply(manager, reply, NULL);
-}
-
-int manager_cluster_retire(struct manager *manager, const char *map, bool force,
-			   const struct manager_reply *reply, struct fault *fault)
-{
-	note(manager, "retire %s force=%d", map, force);
-	return defer_reply(manager, reply, fault);
+	return json_tokener_parse("{\"cluster_id\":\"\",\"nodes_source\":\"none\",\"nodes\":[]}");
 }
 
 /* Completes immediately with RESERVATION CONFLICT, or fails with ->refuse if that is set. */
@@ -520,29 +513,14 @@ int manager_scsi(struct manager *manager, const struct manager_scsi_command *com
 	     command->data_in_length, command->force);
 	if (immediate_result(manager, fault) < 0)
 		return fault->code;
-	done(owner, &response, NULL);
+	if (!manager->scsi_hangs)
+		done(owner, &response, NULL);
 	return 0;
 }
 
 struct json_object *manager_describe_reservations(struct manager *manager, const char *map)
 {
 	return example_list(manager->idl, "ListReservations", "[{\"map\":\"data\"}]");
-}
-
-struct json_object *manager_describe_fences(struct manager *manager, const char *map)
-{
-	if (map && strcmp(map, "data") != 0)
-		return NULL;
-	return example_list(manager->idl, "ListFences", "[{\"map\":\"data\"}]");
-}
-
-int manager_describe_members(struct manager *manager, struct json_object **out, struct fault *fault)
-{
-	if (immediate_result(manager, fault) < 0)
-		return fault->code;
-	*out = json_tokener_parse("{\"arbiter\":\"naa.1\",\"membership\":\"member\","
-				  "\"nodes\":[{\"node\":2,\"state\":\"former\"}]}");
-	return 0;
 }
 
 struct json_object *manager_describe_ipsec(struct manager *manager)
@@ -782,12 +760,18 @@ void fake_event(struct manager *manager, uint64_t sequence, const char *text)
 							    &event);
 }
 
-enum dsm_reboot reservations_reboot_reason(const struct manager *manager)
+int cluster_check_not_fenced(const struct manager *manager, struct fault *fault)
 {
-	return DSM_REBOOT_NONE;
+	return 0;
 }
 
-void manager_visit_deleted_luns(struct manager *manager,
-				void (*visit)(void *owner, const char *map), void *owner)
+const char *manager_find_missing_disk(const struct manager *manager, const char *name)
 {
+	return NULL;
+}
+
+void manager_visit_missing_disks(struct manager *manager,
+				 void (*visit)(void *owner, const char *map), void *owner)
+{
+	visit(owner, "gone");
 }

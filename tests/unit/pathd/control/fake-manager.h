@@ -20,9 +20,9 @@ struct manager {
 	size_t portals; /* number of fixed portals to report */
 	size_t sessions;
 	size_t maps_absent;
-	char requester[64]; /* requester of the last reservation request */
 	bool kernel_plane;  /* false: the engine data plane */
 	bool history_hangs; /* ListIncidents never completes */
+	bool scsi_hangs;    /* nor does ScsiCommand */
 	size_t history_reads;
 	struct manager_node_ids ids;
 };

@@ -245,15 +245,15 @@ static void oneway_call_gets_no_reply(void **state)
 	close(fd);
 }
 
-static void a_oneway_reservation_request_is_executed(void **state)
+static void a_oneway_command_is_executed(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
 
 	fixture_write(fixture, fd,
-		      "{\"method\":\"org.pathd.ChangeReservation\","
-		      "\"parameters\":{\"action\":\"join\"},\"oneway\":true}");
-	assert_non_null(strstr(fixture->manager.requested, "reservation"));
+		      "{\"method\":\"org.pathd.SetClusterDisk\","
+		      "\"parameters\":{\"map\":\"data\"},\"oneway\":true}");
+	assert_non_null(strstr(fixture->manager.requested, "cluster_disk"));
 	fake_done(&fixture->manager, NULL);
 	close(fd);
 }
@@ -331,18 +331,19 @@ static int expect_cause(struct fixture *fixture, const char *method, const char 
 static void command_over_limit_is_refused_but_fence_and_query_pass(void **state)
 {
 	static const char target[] = "{\"target\":\"iqn.a\"}";
-	static const char fence[] = "{\"action\":\"fence\",\"node\":2}";
+	static const char fence[] = "{\"map\":\"data\",\"as_node\":true}";
 	struct fixture *fixture = *state;
 	int fds[1 + CONTROL_RESERVED_CALLS];
 
+	fixture->manager.scsi_hangs = true;
 	fixture->control->commands_max = 1;
 	fds[0] = expect_cause(fixture, "RemoveTarget", target, NULL);
 	fixture->manager.requested[0] = '\0';
 	close(expect_cause(fixture, "RemoveTarget", target, "too-many-connections"));
 	assert_string_equal(fixture->manager.requested, "");
 	for (size_t i = 1; i < ARRAY_SIZE(fds); i++)
-		fds[i] = expect_cause(fixture, "ChangeReservation", fence, NULL);
-	close(expect_cause(fixture, "ChangeReservation", fence, "too-many-connections"));
+		fds[i] = expect_cause(fixture, "ScsiCommand", fence, NULL);
+	close(expect_cause(fixture, "ScsiCommand", fence, "too-many-connections"));
 	close(expect_cause(fixture, "GetStatus", NULL, ""));
 	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
 		close(fds[i]);
@@ -605,8 +606,10 @@ static void check_caller(struct fixture *fixture, enum caller caller)
 	for (size_t i = 0; (method = method_at(i)); i++) {
 		struct json_object *reply = fixture_request(fixture, fd, method->name,
 							    "{\"unknown\":1}");
-		const bool is_scsi = strcmp(method->name, "ScsiCommand") == 0;
-		const bool allowed = is_scsi        ? permissions[caller].sends_scsi
+		const bool needs_root = strcmp(method->name, "ScsiCommand") == 0 ||
+					strcmp(method->name, "SetClusterDisk") == 0 ||
+					strcmp(method->name, "WaiveReboot") == 0;
+		const bool allowed = needs_root     ? permissions[caller].sends_scsi
 				     : method->read ? permissions[caller].reads
 						    : permissions[caller].changes;
 
@@ -788,7 +791,7 @@ int main(void)
 		WITH_SERVER(pipelined_calls_all_get_replies),
 		WITH_SERVER(calls_have_priority_without_starving_other_work),
 		WITH_SERVER(oneway_call_gets_no_reply),
-		WITH_SERVER(a_oneway_reservation_request_is_executed),
+		WITH_SERVER(a_oneway_command_is_executed),
 		WITH_SERVER(half_closed_client_gets_reply),
 		WITH_SERVER(disconnect_during_call_is_harmless),
 		WITH_SERVER(server_close_cancels_pending_reply),

@@ -94,9 +94,10 @@ static const struct query queries[] = {
 	{ "GetNode", NULL, "/parameters/key", "aabbccccbbaa0001" },
 	{ "GetNode", NULL, "/parameters/ids_source", "stored" },
 	{ "ListReservations", "{\"map\":\"data\"}", "/parameters/reservations/0/map", "data" },
-	{ "ListMembers", NULL, "/parameters/nodes/0/state", "former" },
-	{ "ListFences", "{\"map\":\"data\"}", "/parameters/fences/0/map", "data" },
-	{ "ListFences", "{\"map\":\"nobody\"}", "/error", "org.pathd.NotFound" },
+	{ "ListReservations", NULL, "/parameters/deleted/0", "gone" },
+	{ "FindMapUser", "{\"map\":\"data\"}", "/parameters/search", "7" },
+	{ "FindMapUser", "{\"map\":\"data\",\"search\":7}", "/parameters/user", "mounted" },
+	{ "FindMapUser", "{\"map\":\"nobody\"}", "/error", "org.pathd.NotFound" },
 	{ "ListReservations", "{\"map\":\"nobody\"}", "/error", "org.pathd.NotFound" },
 	{ "GetStats", "{\"map\":\"data\"}", "/parameters/maps/0/map", "data" },
 	{ "GetStats", "{\"map\":\"nobody\"}", "/error", "org.pathd.NotFound" },
@@ -307,48 +308,10 @@ static const struct command commands[] = {
 	{ "SetNodeIds", "{\"cluster_id\":\"aabb\",\"node_id\":1}", NULL, NOW, "/parameters/allowed",
 	  "12 hexadecimal digits, not all 0" },
 	{ "SetNodeIds", NULL, NULL, NOW, "/parameters/parameter", "cluster_id" },
-	{ "ChangeReservation", "{\"action\":\"join\"}",
-	  "reservation - verb=0 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
-	{ "ChangeReservation", "{\"action\":\"verify\",\"map\":\"data\"}",
-	  "reservation data verb=9 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
-	{ "RereadKeys", NULL, "reread", LATER, NULL, NULL },
-	{ "RetireClusterDisk", "{\"map\":\"data\",\"force\":true}", "retire data force=1", LATER,
-	  NULL, NULL },
-	{ "ChangeReservation", "{\"action\":\"check_fence\"}",
-	  "reservation - verb=10 key=0000000000000000 type=0 force=0", LATER, NULL, NULL },
-	{ "ChangeReservation", "{\"action\":\"fence\",\"node\":2}",
-	  "reservation - verb=6 key=aabbccccbbaa0002 type=0 force=0", LATER, NULL, NULL },
-	{ "ChangeReservation", "{\"action\":\"fence\",\"key\":\"0xAB\",\"force\":true}",
-	  "reservation - verb=6 key=00000000000000ab type=0 force=1", LATER, NULL, NULL },
-	{ "ChangeReservation", "{\"action\":\"fence\",\"node\":1}", NULL, NOW, "/parameters/reason",
-	  "refers to this node; use `pathctl pr leave` to unregister it" },
-	{ "ChangeReservation", "{\"action\":\"fence\",\"node\":2,\"key\":\"ab\"}", NULL, NOW,
-	  "/parameters/parameter", "node" },
-	{ "ChangeReservation", "{\"action\":\"fence\"}", NULL, NOW, "/parameters/reason",
-	  "is missing" },
-	{ "ChangeReservation", "{\"action\":\"join\",\"node\":2}", NULL, NOW,
-	  "/parameters/parameter", "node" },
-	{ "ChangeReservation", "{\"action\":\"leave\",\"key\":\"ab\"}", NULL, NOW,
-	  "/parameters/parameter", "key" },
-	{ "ChangeReservation", "{\"action\":\"preempt\",\"key\":\"0\"}", NULL, NOW,
-	  "/parameters/allowed", "1 to 16 hexadecimal digits, not all 0" },
-	{ "ChangeReservation", "{\"action\":\"preempt\",\"key\":\"aabbccccbbaa0002\"}",
-	  "reservation - verb=5 key=aabbccccbbaa0002 type=0 force=0", LATER, NULL, NULL },
-	{ "ChangeReservation", "{\"action\":\"preempt\",\"key\":\"1000000000000001\"}", NULL, NOW,
-	  "/parameters/reason", "the key does not belong to a node of this cluster (owner: LVM)" },
-	{ "ChangeReservation",
-	  "{\"action\":\"preempt\",\"key\":\"1000000000000001\",\"force\":true}",
-	  "reservation - verb=5 key=1000000000000001 type=0 force=1", LATER, NULL, NULL },
-	{ "ChangeReservation", "{\"action\":\"clear\",\"map\":\"data\"}", NULL, NOW, "/error",
-	  "org.pathd.Busy" },
-	{ "ChangeReservation", "{\"action\":\"clear\",\"map\":\"data\",\"force\":true}",
-	  "reservation data verb=7 key=0000000000000000 type=0 force=1", LATER, NULL, NULL },
-	{ "ChangeReservation", "{\"action\":\"reserve\",\"type\":\"WERO\"}",
-	  "reservation - verb=3 key=0000000000000000 type=5 force=0", LATER, NULL, NULL },
-	{ "ChangeReservation", "{\"action\":\"reserve\",\"type\":\"write-exclusive\"}", NULL, NOW,
-	  "/parameters/parameter", "type" },
-	{ "ChangeReservation", "{\"action\":\"join\",\"type\":\"WERO\"}", NULL, NOW,
-	  "/parameters/parameter", "type" },
+	{ "SetClusterDisk", "{\"map\":\"data\",\"joined\":true}", "cluster_disk data joined=1",
+	  LATER, NULL, NULL },
+	{ "SetClusterDisk", "{\"map\":\"data\"}", "cluster_disk data joined=0", LATER, NULL, NULL },
+	{ "WaiveReboot", NULL, "waive_reboot", NOW, NULL, NULL },
 	{ "ScsiCommand", "{\"map\":\"data\",\"cdb\":\"160000000000\"}",
 	  "scsi data reset=0 cdb=16/6 out=0 in=0 force=0", NOW, NULL, NULL },
 	{ "ScsiCommand", "{\"map\":\"data\"}", "scsi data reset=1 cdb=00/0 out=0 in=0 force=0", NOW,
@@ -459,35 +422,6 @@ static void missing_map_sets_status_to_failed(void **state)
 	assert_string_equal(reply_text(reply, "/parameters/state"), "failed");
 	assert_string_equal(reply_text(reply, "/parameters/counts/maps_absent"), "1");
 	json_object_put(reply);
-	close(fd);
-}
-
-static void list_members_fails_without_an_arbiter(void **state)
-{
-	struct fixture *fixture = *state;
-	const int fd = fixture_connect(fixture);
-	struct json_object *reply;
-
-	fault_set_cause(&fixture->manager.refuse, CAUSE_ARBITER_REQUIRED, -EOPNOTSUPP, "the line");
-	reply = fixture_request(fixture, fd, "ListMembers", NULL);
-	assert_string_equal(reply_text(reply, "/error"), "org.pathd.NotSupported");
-	assert_string_equal(reply_text(reply, "/parameters/cause"), "arbiter-required");
-	assert_string_equal(reply_text(reply, "/parameters/reason"), "the line");
-	json_object_put(reply);
-	close(fd);
-}
-
-static void reservation_change_records_caller(void **state)
-{
-	struct fixture *fixture = *state;
-	const int fd = fixture_connect(fixture);
-	char requester[64];
-
-	fixture_call(fixture, fd, "ChangeReservation", "{\"action\":\"fence\",\"node\":2}");
-	snprintf(requester, sizeof(requester), "test-control, user %u", getuid());
-	assert_string_equal(fixture->manager.requester, requester);
-	fake_done(&fixture->manager, NULL);
-	json_object_put(fixture_read(fixture, fd));
 	close(fd);
 }
 
@@ -638,28 +572,22 @@ static void each_cause_has_an_error_and_a_hint(void **state)
 	close(fd);
 }
 
-/* Programs use the error code to determine the result for each map. */
-static void reservation_failure_has_errno_per_map(void **state)
+/* The exit status of `pathctl pr` follows from the code. */
+static void refusal_of_a_fenced_node_has_its_errno(void **state)
 {
 	struct fixture *fixture = *state;
-	const struct fault fenced = { .code = -EKEYREVOKED, .text = "this node is fenced" };
 	const int fd = fixture_connect(fixture);
 	struct json_object *reply;
 
-	fixture_call(fixture, fd, "ChangeReservation", "{\"action\":\"join\"}");
-	fake_part(&fixture->manager, "data", "registered on 2 paths", NULL);
-	fake_part(&fixture->manager, "fresh", NULL, &fenced);
-	fake_done(&fixture->manager, &fenced);
-	reply = fixture_read(fixture, fd);
-	fixture_check_reply(fixture, "ChangeReservation", reply);
-	assert_string_equal(reply_text(reply, "/parameters/results/0/ok"), "true");
-	assert_string_equal(reply_text(reply, "/parameters/results/1/fault/code"), "128");
-	assert_non_null(strstr(reply_text(reply, "/parameters/results/1/fault/hint"), "unfence"));
+	fault_set(&fixture->manager.refuse, -EKEYREVOKED, "this node is fenced");
+	reply = fixture_request(fixture, fd, "SetClusterDisk", "{\"map\":\"data\"}");
+	assert_string_equal(reply_text(reply, "/parameters/code"), "128");
+	assert_non_null(strstr(reply_text(reply, "/parameters/hint"), "unfence"));
 	json_object_put(reply);
 	close(fd);
 }
 
-static void fence_and_preempt_fail_without_cluster_id(void **state)
+static void node_has_no_key_without_a_cluster_id(void **state)
 {
 	struct fixture *fixture = *state;
 	const int fd = fixture_connect(fixture);
@@ -670,16 +598,6 @@ static void fence_and_preempt_fail_without_cluster_id(void **state)
 	assert_string_equal(reply_text(reply, "/parameters/cluster_id"), "");
 	assert_string_equal(reply_text(reply, "/parameters/key"), "");
 	json_object_put(reply);
-	reply = fixture_request(fixture, fd, "ChangeReservation",
-				"{\"action\":\"fence\",\"node\":2}");
-	assert_string_equal(reply_text(reply, "/parameters/reason"),
-			    "cannot be converted to a key: the cluster ID is not set");
-	json_object_put(reply);
-	reply = fixture_request(fixture, fd, "ChangeReservation",
-				"{\"action\":\"preempt\",\"key\":\"aabbccccbbaa0002\"}");
-	assert_string_equal(reply_text(reply, "/error"), "org.pathd.Busy");
-	json_object_put(reply);
-	assert_string_equal(fixture->manager.requested, "");
 	close(fd);
 }
 
@@ -694,15 +612,13 @@ int main(void)
 		WITH_SERVER(scsi_reply_has_status_data_and_sense),
 		WITH_SERVER(failback_is_set_only_after_policy_succeeds),
 		WITH_SERVER(missing_map_sets_status_to_failed),
-		WITH_SERVER(list_members_fails_without_an_arbiter),
-		WITH_SERVER(reservation_change_records_caller),
 		WITH_SERVER(kernel_plane_rejects_map_alias),
 		WITH_SERVER(errno_maps_to_varlink_error_with_hint),
 		WITH_SERVER(control_characters_in_reason_are_replaced),
 		WITH_SERVER(partial_failure_returns_all_results),
 		WITH_SERVER(each_cause_has_an_error_and_a_hint),
-		WITH_SERVER(reservation_failure_has_errno_per_map),
-		WITH_SERVER(fence_and_preempt_fail_without_cluster_id),
+		WITH_SERVER(refusal_of_a_fenced_node_has_its_errno),
+		WITH_SERVER(node_has_no_key_without_a_cluster_id),
 	};
 
 	return cmocka_run_group_tests_name("control methods", tests, NULL, NULL);

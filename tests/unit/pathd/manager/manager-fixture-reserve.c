@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Wraps the fixture's data plane and passes reservation commands and resets to simulated LUNs. */
+/* Wraps the fixture's data plane and passes reservation commands to simulated LUNs. */
 #include "manager-fixture-reserve.h"
 
 #include <setjmp.h>
@@ -52,41 +52,16 @@ static uint32_t login_of(struct fixture_reserve *reserve, unsigned int lun, uint
 	return nexus->login;
 }
 
-static void confirm(struct fixture_reserve *reserve, unsigned int lun)
-{
-	struct fixture_nexus *nexus;
-
-	for (nexus = reserve->nexuses[lun]; nexus < reserve->nexuses[lun] + FIXTURE_SESSIONS;
-	     nexus++)
-		if (nexus->login != 0 && sim_lun_key(&reserve->luns[lun], nexus->login) != 0)
-			nexus->confirmed = nexus->nexus;
-}
-
 static void check_stored(struct fixture_reserve *reserve)
 {
 	struct store_image image = { 0 };
 	bool found = false;
 
 	assert_int_equal(store_load(reserve->fixture->store, &image, NULL), 0);
-	for (size_t i = 0; i < image.reservation_count; i++)
-		found |= image.reservations[i].record.intent == DSM_RESERVATION_REGISTERED;
+	for (size_t i = 0; i < image.caller_key_count; i++)
+		found |= image.caller_keys[i].record.key || image.caller_keys[i].record.next_key;
 	reserve->stored_late |= !found;
 	store_image_free(&image);
-}
-
-static void record_pr_out(struct fixture_reserve *reserve, unsigned int lun, const uint8_t *cdb,
-			  const uint8_t *data)
-{
-	const enum scsi_pr_out action = (enum scsi_pr_out)(cdb[1] & 0x1f);
-	const bool registers = action == SCSI_PR_REGISTER || action == SCSI_PR_REGISTER_AND_IGNORE;
-
-	if (registers && get_be64(data + 8) != 0)
-		check_stored(reserve);
-	if (action == SCSI_PR_PREEMPT || action == SCSI_PR_PREEMPT_AND_ABORT) {
-		assert_true(reserve->preempt_count < ARRAY_SIZE(reserve->preempted));
-		reserve->preempted[reserve->preempt_count++] = lun;
-	}
-	reserve->changes++;
 }
 
 static void fill_result(struct plane_result *result, const struct sim_response *response)
@@ -106,7 +81,7 @@ static void run_command(struct fixture_reserve *reserve, const struct sent *sent
 			struct plane_result *result)
 {
 	struct plane_command *command = sent->command;
-	const unsigned int lun = reserve->one_logical_unit ? 0 : (unsigned int)(command->lun >> 48);
+	const unsigned int lun = (unsigned int)(command->lun >> 48);
 	const struct sim_command order = {
 		.cdb = command->cdb,
 		.data_out = command->data_out ? command->data : NULL,
@@ -123,16 +98,13 @@ static void run_command(struct fixture_reserve *reserve, const struct sent *sent
 		return;
 	}
 	login = login_of(reserve, lun, command->session_id);
-	if (command->reset) {
-		assert_true(sim_lun_reset(&reserve->luns[lun], login));
-		return;
+	if (is_pr_out(command)) {
+		check_stored(reserve);
+		reserve->changes++;
 	}
-	if (is_pr_out(command))
-		record_pr_out(reserve, lun, command->cdb, command->data);
 	assert_true(sim_lun_execute(&reserve->luns[lun], login, &order, &response));
-	if (!is_pr_out(command) && response.status == SCSI_GOOD &&
-	    (command->cdb[1] & 0x1f) == SCSI_PR_READ_KEYS)
-		confirm(reserve, lun);
+	if (sim_lun_key(&reserve->luns[lun], login) != 0)
+		reserve->nexuses[lun][command->session_id].confirmed = sent->nexus;
 	fill_result(result, &response);
 }
 
@@ -147,13 +119,8 @@ static int on_turn(sd_event_source *source, void *owner)
 	list_for_each_safe(sent, after, &reserve->commands, node) {
 		struct plane_result result = { .outcome = PLANE_OUTCOME_RESPONSE };
 
-		if (reserve->hangs[sent->command->lun >> 48])
+		if (reserve->hold && is_pr_out(sent->command))
 			continue;
-		if (reserve->hold && is_pr_out(sent->command)) {
-			if (reserve->passes == 0)
-				continue;
-			reserve->passes--;
-		}
 		reserve->held -= is_pr_out(sent->command);
 		list_remove(&sent->node);
 		run_command(reserve, sent, &result);
@@ -169,19 +136,12 @@ void fixture_reserve_resume(struct fixture_reserve *reserve)
 	sd_event_source_set_enabled(reserve->turn, SD_EVENT_ONESHOT);
 }
 
-void fixture_reserve_pass_one(struct fixture_reserve *reserve)
-{
-	reserve->passes = 1;
-	sd_event_source_set_enabled(reserve->turn, SD_EVENT_ONESHOT);
-}
-
 static void execute(struct plane *plane, struct plane_command *command)
 {
 	struct fixture_reserve *reserve = the_reserve;
 	struct sent *sent;
 
-	if (!command->reset && !is_pr_out(command) &&
-	    command->cdb[0] != SCSI_PERSISTENT_RESERVE_IN) {
+	if (!is_pr_out(command) && command->cdb[0] != SCSI_PERSISTENT_RESERVE_IN) {
 		fixture_plane.execute(plane, command);
 		return;
 	}
@@ -205,7 +165,7 @@ static int map_publish(struct plane *plane, const struct plane_map_config *confi
 		if (config->spec.protected && path->usable && nexus->confirmed != path->nexus)
 			the_reserve->unconfirmed = true;
 	}
-	the_reserve->tables++;
+	the_reserve->was_blocked |= config->spec.blocked;
 	return fixture_plane.map_publish(plane, config, fault);
 }
 
@@ -229,7 +189,7 @@ static void plane_close(struct plane *plane)
 
 /* ---- setup and teardown ---- */
 
-static struct fixture_reserve *reserve_new(struct fixture *fixture, uint32_t quirks)
+struct fixture_reserve *fixture_reserve_new(struct fixture *fixture)
 {
 	struct fixture_reserve *reserve = calloc(1, sizeof(*reserve));
 	struct config_reservation *config;
@@ -239,7 +199,7 @@ static struct fixture_reserve *reserve_new(struct fixture *fixture, uint32_t qui
 	reserve->close_plane = fixture->ops.close;
 	list_init(&reserve->commands);
 	for (size_t i = 0; i < FIXTURE_LUNS; i++)
-		sim_lun_init(&reserve->luns[i], quirks);
+		sim_lun_init(&reserve->luns[i], 0);
 	assert_true(sd_event_add_defer(reserve->fixture->event, &reserve->turn, on_turn, reserve) >=
 		    0);
 	sd_event_source_set_enabled(reserve->turn, SD_EVENT_OFF);
@@ -248,8 +208,6 @@ static struct fixture_reserve *reserve_new(struct fixture *fixture, uint32_t qui
 	reserve->fixture->ops.map_publish = map_publish;
 	reserve->fixture->ops.close = plane_close;
 	config = &reserve->fixture->config->reservation;
-	config->use = true;
-	reserve->fixture->config->map.reservation = CONFIG_RESERVATION_YES;
 	config->cluster_id = FIXTURE_CLUSTER;
 	config->node_id = 1;
 	config->check_interval_ms = 50;
@@ -257,16 +215,6 @@ static struct fixture_reserve *reserve_new(struct fixture *fixture, uint32_t qui
 	snprintf(reserve->initiator, sizeof(reserve->initiator), "%s",
 		 manager_node_name(reserve->fixture->manager));
 	return reserve;
-}
-
-struct fixture_reserve *fixture_reserve_new(uint32_t quirks)
-{
-	return reserve_new(fixture_new(), quirks);
-}
-
-struct fixture_reserve *fixture_reserve_new_kernel(void)
-{
-	return reserve_new(fixture_new_kernel(NULL), 0);
 }
 
 void fixture_reserve_free(struct fixture_reserve *reserve)

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Extends the manager fixture with LUNs that support persistent reservations. Each published table is
- * compared with the registrations that existed at a READ KEYS: ->unconfirmed is set if a path was
- * enabled too early.
+ * compared with the registrations: ->unconfirmed is set if a path was enabled too early.
  */
 #pragma once
 
@@ -25,33 +24,25 @@ struct fixture_reserve {
 	struct fixture_nexus {
 		uint32_t login;     /* login handle of the simulated LUN */
 		uint32_t nexus;     /* nexus number that ->login belongs to */
-		uint32_t confirmed; /* last nexus that was registered during a READ KEYS */
+		uint32_t confirmed; /* last nexus that had a key after one of its commands */
 	} nexuses[FIXTURE_LUNS][FIXTURE_SESSIONS];
 	char initiator[ISCSI_NAME_SIZE];
-	bool one_logical_unit;    /* all LUNs share the reservations of LUN 0 */
-	bool hold;                /* hold PERSISTENT RESERVE OUT until fixture_reserve_resume() */
-	bool hangs[FIXTURE_LUNS]; /* hold all reservation commands for that LUN */
-	unsigned int held;        /* number of such commands waiting */
-	unsigned int passes;      /* number of commands to execute despite ->hold */
-	unsigned int changes;     /* PERSISTENT RESERVE OUT commands executed */
-	unsigned int preempted[2 * FIXTURE_LUNS]; /* LUNs, in the order of the PREEMPTs */
-	size_t preempt_count;
-	unsigned int tables;  /* tables published to the data plane */
+	bool hold;            /* hold PERSISTENT RESERVE OUT until fixture_reserve_resume() */
+	unsigned int held;    /* number of such commands waiting */
+	unsigned int changes; /* PERSISTENT RESERVE OUT commands executed */
 	bool unconfirmed;     /* a table enabled a path before its key was confirmed */
-	bool stored_late;     /* a key was registered before the intent was on disk */
+	bool was_blocked;     /* a table failed all I/O */
+	bool stored_late;     /* a key was registered before its record was on disk */
 	struct list commands; /* executed in the next event loop iteration */
 	struct sd_event_source *turn;
 };
 
-/** Create a fixture whose maps use reservations, as node 1 of FIXTURE_CLUSTER. All LUNs get @quirks. */
-struct fixture_reserve *fixture_reserve_new(uint32_t quirks);
-struct fixture_reserve *fixture_reserve_new_kernel(void);
+/** Extend @fixture, and make its manager node 1 of FIXTURE_CLUSTER. The result owns @fixture. */
+struct fixture_reserve *fixture_reserve_new(struct fixture *fixture);
 void fixture_reserve_free(struct fixture_reserve *reserve);
 
 /** Stop holding commands and execute the held ones. */
 void fixture_reserve_resume(struct fixture_reserve *reserve);
-/** Execute only the first held command. The remaining and later commands stay held. */
-void fixture_reserve_pass_one(struct fixture_reserve *reserve);
 
 /** Log another node in to @lun and register @key. Returns its login handle. */
 uint32_t fixture_peer(struct fixture_reserve *reserve, unsigned int lun, uint64_t key);

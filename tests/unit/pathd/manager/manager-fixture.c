@@ -123,14 +123,18 @@ void fixture_restart(struct fixture *fixture)
 	open_all(fixture);
 }
 
+void fixture_restart_after(struct fixture *fixture, void (*between)(struct fixture *fixture))
+{
+	close_all(fixture);
+	between(fixture);
+	open_all(fixture);
+}
+
 void fixture_restart_changed(struct fixture *fixture, const char *sql)
 {
 	char path[96];
 	sqlite3 *database;
 
-	pool_drain(fixture->pool);
-	run_state_clear(fixture->run_state, run_key("reservation ")); /* they would override @sql */
-	run_state_clear(fixture->run_state, run_key("roster"));
 	close_all(fixture);
 	snprintf(path, sizeof(path), "%s/pathd.db", fixture->state_dir);
 	assert_int_equal(sqlite3_open(path, &database), SQLITE_OK);

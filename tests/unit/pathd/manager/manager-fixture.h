@@ -298,6 +298,8 @@ void fixture_free(struct fixture *fixture);
 
 /** Close the manager and reopen it with the same state directory. */
 void fixture_restart(struct fixture *fixture);
+/** Like fixture_restart(), but call @between while there is no manager. */
+void fixture_restart_after(struct fixture *fixture, void (*between)(struct fixture *fixture));
 /** Like fixture_restart(), but run @sql on the state database in between. */
 void fixture_restart_changed(struct fixture *fixture, const char *sql);
 

@@ -412,30 +412,6 @@ static void map_keeps_wwid_suffix_if_first_array_is_down(void **state)
 	}
 }
 
-/* On another node that reached BETA first, the WWID without a suffix refers to BETA's LUN. */
-static void duplicate_wwid_selects_a_map_only_with_suffix(void **state)
-{
-	struct fixture *fixture = *state;
-	const struct map_record *alpha;
-	const struct map_record *beta;
-	char of_alpha[sizeof(((struct search *)0)->identity) + 16];
-	struct search found;
-
-	fixture->luns[0].unregistered = true;
-	log_in(fixture, ALPHA, 0, NULL);
-	found = search(fixture, ALPHA);
-	alpha = map_record_find(fixture->manager, found.identity);
-	assert_true(map_record_has_cluster_wwid(fixture->manager, alpha, found.identity));
-	snprintf(of_alpha, sizeof(of_alpha), "%s-%08x", found.identity, (uint32_t)hash_text(ALPHA));
-	log_in(fixture, BETA, 1, NULL);
-	beta = map_record_find(fixture->manager, search(fixture, BETA).identity);
-	assert_false(map_record_has_cluster_wwid(fixture->manager, alpha, found.identity));
-	assert_false(map_record_has_cluster_wwid(fixture->manager, beta, found.identity));
-	assert_true(map_record_has_cluster_wwid(fixture->manager, alpha, of_alpha));
-	assert_false(map_record_has_cluster_wwid(fixture->manager, beta, of_alpha));
-	assert_true(map_record_has_cluster_wwid(fixture->manager, beta, beta->stored.wwid));
-}
-
 /* The WWID of a snapshot may be the WWID of its volume followed by a date. */
 static void wwid_with_date_suffix_is_a_different_lun(void **state)
 {
@@ -563,7 +539,6 @@ int main(void)
 						set_up_kernel, tear_down),
 		cmocka_unit_test_setup_teardown(map_keeps_wwid_suffix_if_first_array_is_down,
 						set_up_kernel, tear_down),
-		ROW(duplicate_wwid_selects_a_map_only_with_suffix),
 		ROW(wwid_with_date_suffix_is_a_different_lun),
 		ROW(logout_all_keeps_session_of_map_in_use),
 		cmocka_unit_test_setup_teardown(logout_all_keeps_session_of_map_in_use,

@@ -134,7 +134,6 @@ static void iscsi_map_is_recorded_only_if_it_is_a_system_map(void **state)
 	assert_string_equal(recorded_entry(fixture), "none");
 	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_TIMEOUT);
 	strcpy(fixture->system_maps.wwids[fixture->system_maps.count++], wwid);
-	fixture->config->reservation.use = true;
 	fixture->config->map.reservation = CONFIG_RESERVATION_YES;
 	fixture_restart(fixture);
 	fixture_run(fixture, has_four_live_paths);
@@ -161,7 +160,6 @@ static void use_of_reservations_is_recorded(void **state)
 {
 	struct fixture *fixture = start(state, 2, NULL, false);
 
-	fixture->config->reservation.use = true;
 	fixture->config->map.reservation = CONFIG_RESERVATION_YES;
 	fixture_restart(fixture);
 	assert_string_equal(recorded_entry(fixture), " mpath0 protected\n");

@@ -106,8 +106,6 @@ static void upgrade_from_version_16_keeps_names_and_session_numbers(void **state
 					 "DROP TABLE removed_maps; DROP TABLE name_counters;"
 					 "ALTER TABLE logins RENAME iface_name TO unused;"
 					 "ALTER TABLE node RENAME ids_from_corosync TO unused1;"
-					 "ALTER TABLE node RENAME uses_reservations TO unused2;"
-					 "ALTER TABLE node RENAME arbiter TO unused3;"
 					 "ALTER TABLE node RENAME nodes TO unused4;"
 					 "ALTER TABLE maps DROP COLUMN dm_wwid;"
 					 "DROP TABLE required_disks;"
@@ -191,8 +189,7 @@ static void record_with_setting_or_key_is_kept(void **state)
 	};
 	struct store_change keys[] = {
 		{ .table = &store_caller_keys, .caller_key.record.key = 7 },
-		{ .table = &store_reservations,
-		  .reservation.record.intent = DSM_RESERVATION_FENCED },
+		{ .table = &store_cluster_disks, .cluster_disk.role = STORE_DISK_JOINED },
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(changes) + ARRAY_SIZE(keys); i++) {
@@ -200,7 +197,7 @@ static void record_with_setting_or_key_is_kept(void **state)
 
 		log_in(fixture, ALPHA, 0, NULL);
 		strcpy(keys[0].caller_key.wwid, fixture_map(fixture, NULL)->identity);
-		strcpy(keys[1].reservation.wwid, fixture_map(fixture, NULL)->identity);
+		strcpy(keys[1].cluster_disk.wwid, fixture_map(fixture, NULL)->identity);
 		log_out(fixture, ALPHA);
 		if (i < ARRAY_SIZE(keys))
 			fixture_store(fixture, &keys[i]);

@@ -145,12 +145,6 @@ static void map_section_creates_the_map(void **state)
 	RUN_UNTIL(fixture, published_paths(fixture) == 1);
 }
 
-static void lun_with_reservations_gets_a_map(void **state)
-{
-	configure(*state, STRICT "[reservation]\nuse = yes\n");
-	one_path_gets_a_map_by_default(state);
-}
-
 static void two_persistent_logins_create_the_map_with_one_path(void **state)
 {
 	struct fixture *fixture = *state;
@@ -325,7 +319,6 @@ int main(void)
 		TEST(disk_of_a_listed_wwid_is_never_released),
 		TEST(attach_creates_the_map),
 		TEST(map_section_creates_the_map),
-		TEST(lun_with_reservations_gets_a_map),
 		TEST(two_persistent_logins_create_the_map_with_one_path),
 		TEST(deleted_plain_disk_returns_only_on_rescan),
 		TEST(plain_disk_is_a_volume),

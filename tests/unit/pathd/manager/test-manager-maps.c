@@ -94,42 +94,32 @@ static void map_can_be_purged_only_when_its_lun_is_absent(void **state)
 	assert_int_equal(absent_maps(fixture), 0);
 }
 
-static void store_absent_map(struct fixture *fixture, enum dsm_reservation_intent intent)
+static void store_absent_map(struct fixture *fixture, enum store_disk_role role)
 {
 	const struct store_change map = { .op = STORE_PUT,
 					  .table = &store_maps,
 					  .map = { "naa.7", "far", .policy = "" } };
-	const struct store_change reservation = {
-		.op = STORE_PUT,
-		.table = &store_reservations,
-		.reservation = { "naa.7", STORE_DISK_CLUSTER, { .intent = intent, .key = 7 } },
-	};
-	const struct store_change fence = {
-		.op = STORE_PUT,
-		.table = &store_fences,
-		.fence = { .wwid = "naa.7", .victim = 8, .state = STORE_FENCE_DONE },
-	};
+	const struct store_change disk = { .op = STORE_PUT,
+					   .table = &store_cluster_disks,
+					   .cluster_disk = { "naa.7", role } };
 
 	fixture_store(fixture, &map);
-	fixture_store(fixture, &reservation);
-	fixture_store(fixture, &fence);
+	if (role != STORE_DISK_PLAIN)
+		fixture_store(fixture, &disk);
 	fixture_restart(fixture);
 }
 
-/* If the LUN reappeared, pathd would no longer know about its keys and fences. */
-static void purging_map_with_keys_needs_force(void **state)
+/* If the LUN reappeared, it would handle I/O without a key. */
+static void purging_a_cluster_disk_needs_force(void **state)
 {
-	static const enum dsm_reservation_intent blocking_intents[] = {
-		DSM_RESERVATION_REGISTERED,   DSM_RESERVATION_FENCED, DSM_RESERVATION_FOREIGN,
-		DSM_RESERVATION_DUPLICATE_ID, DSM_RESERVATION_LOST,
-	};
+	static const enum store_disk_role roles[] = { STORE_DISK_INHERITED, STORE_DISK_JOINED };
 	struct fixture *fixture = *state;
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
 
-	for (size_t i = 0; i < ARRAY_SIZE(blocking_intents); i++) {
-		store_absent_map(fixture, blocking_intents[i]);
+	for (size_t i = 0; i < ARRAY_SIZE(roles); i++) {
+		store_absent_map(fixture, roles[i]);
 		assert_int_equal(manager_map_purge(fixture->manager, "far", false, &reply, &fault),
 				 -EBUSY);
 	}
@@ -148,7 +138,7 @@ static void map_record_remains_if_database_delete_fails(void **state)
 	struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
 
-	store_absent_map(fixture, DSM_RESERVATION_UNREGISTERED);
+	store_absent_map(fixture, STORE_DISK_PLAIN);
 	fixture_restart_changed(fixture, "CREATE TRIGGER broken BEFORE DELETE ON maps "
 					 "BEGIN SELECT RAISE(ABORT, 'broken'); END");
 	assert_int_equal(manager_map_purge(fixture->manager, "far", false, &reply, &fault), 0);
@@ -973,7 +963,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROW(policy_change_applies_immediately_and_persists),
 		ROW(map_can_be_purged_only_when_its_lun_is_absent),
-		ROW(purging_map_with_keys_needs_force),
+		ROW(purging_a_cluster_disk_needs_force),
 		ROW(map_record_remains_if_database_delete_fails),
 		ROW(failed_writes_are_reported_until_a_retry_succeeds),
 		ROW(failed_writes_are_retried_at_shutdown),

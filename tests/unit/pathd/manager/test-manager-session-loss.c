@@ -107,7 +107,6 @@ static void map_with_reservations_queues_for_60_seconds(void **state)
 {
 	struct fixture *fixture = *state;
 
-	fixture->config->reservation.use = true;
 	fixture->config->map.reservation = CONFIG_RESERVATION_YES;
 	fixture_log_in(fixture, NULL);
 	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, 60000);
@@ -117,7 +116,6 @@ static void configured_timeout_applies_with_reservations(void **state)
 {
 	struct fixture *fixture = *state;
 
-	fixture->config->reservation.use = true;
 	fixture->config->map.reservation = CONFIG_RESERVATION_YES;
 	fixture->config->map.no_path_timeout_ms = 60000;
 	fixture_log_in(fixture, NULL);

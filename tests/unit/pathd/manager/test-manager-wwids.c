@@ -10,7 +10,6 @@
 #include "maps/identity/identity.h"
 #include "maps/luns/luns.h"
 #include "maps/records/records.h"
-#include "reservations/reservation.h"
 
 #define SLASH "1ACME_a/b"
 #define COMMA "1ACME_a,b"
@@ -139,40 +138,6 @@ static void claim_pattern_may_describe_either_wwid(void **state)
 	}
 }
 
-/* Each node may have given the reduced WWID to a different one of the two LUNs. */
-static void arbiter_may_have_either_wwid_unless_it_is_ambiguous(void **state)
-{
-	struct fixture *fixture = *state;
-
-	log_in(fixture, ALPHA, 0, &persistent);
-	assert_true(map_record_has_cluster_wwid(fixture->manager, record_at(fixture, 0), SLASH));
-	assert_true(map_record_has_cluster_wwid(fixture->manager, record_at(fixture, 0), REDUCED));
-	assert_false(map_record_has_cluster_wwid(fixture->manager, record_at(fixture, 0), COMMA));
-	present(fixture, 1, "ACME    a,b");
-	restart(fixture, "");
-	for (unsigned int lun = 0; lun < 2; lun++) {
-		const struct map_record *record = record_at(fixture, lun);
-
-		assert_false(map_record_has_cluster_wwid(fixture->manager, record, REDUCED));
-		assert_int_equal(map_record_has_cluster_wwid(fixture->manager, record, SLASH),
-				 lun == 0);
-		assert_int_equal(map_record_has_cluster_wwid(fixture->manager, record, COMMA),
-				 lun == 1);
-	}
-}
-
-static void optional_lun_may_have_either_wwid(void **state)
-{
-	struct fixture *fixture = *state;
-
-	log_in(fixture, ALPHA, 0, &persistent);
-	assert_false(map_record_is_optional(fixture->manager, record_at(fixture, 0)));
-	configure(fixture, "[reservation]\noptional-for-fencing = " SLASH "\n");
-	assert_true(map_record_is_optional(fixture->manager, record_at(fixture, 0)));
-	configure(fixture, "[reservation]\noptional-for-fencing = " REDUCED "\n");
-	assert_true(map_record_is_optional(fixture->manager, record_at(fixture, 0)));
-}
-
 /* ---- pre-existing maps ---- */
 
 #define ESCAPED "1ACME_a\\x2fb" /* SLASH in the UUID of a map that multipath has created */
@@ -287,8 +252,6 @@ int main(void)
 		ENGINE(two_arrays_with_the_same_punctuation_keep_their_own_maps),
 		ENGINE(map_section_may_have_either_wwid),
 		ENGINE(claim_pattern_may_describe_either_wwid),
-		ENGINE(arbiter_may_have_either_wwid_unless_it_is_ambiguous),
-		ENGINE(optional_lun_may_have_either_wwid),
 		KERNEL(foreign_map_of_a_known_lun_keeps_name_and_uuid),
 		KERNEL(foreign_map_of_a_new_lun_keeps_name_and_uuid),
 		KERNEL(new_lun_with_the_serial_number_of_an_adopted_map_stays_out),

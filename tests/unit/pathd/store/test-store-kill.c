@@ -53,14 +53,14 @@ static void submit_next(struct child *child)
 	const uint32_t number = ++child->next;
 	struct store_change changes[3] = { { .op = STORE_PUT, .table = &store_targets },
 					   { .op = STORE_PUT, .table = &store_isids },
-					   { .op = STORE_PUT, .table = &store_reservations } };
+					   { .op = STORE_PUT, .table = &store_cluster_disks } };
 
 	snprintf(changes[0].target.name, sizeof(changes[0].target.name),
 		 "iqn.2026-01.org.example:%u", number);
 	strcpy(changes[1].isid.target_name, changes[0].target.name);
 	changes[1].isid.isid = iscsi_isid_make(number, 0);
-	strcpy(changes[2].reservation.wwid, changes[0].target.name);
-	changes[2].reservation.record.key = number;
+	strcpy(changes[2].cluster_disk.wwid, changes[0].target.name);
+	changes[2].cluster_disk.role = STORE_DISK_JOINED;
 	store_submit(child->store, changes, 3, on_done, child);
 }
 
@@ -92,13 +92,13 @@ static uint32_t check_database(const char *state_dir)
 	if (store_open(state_dir, &store, &fault) < 0 || store_load(store, &image, &fault) < 0)
 		fail_msg("%s", fault.text);
 	assert_int_equal(image.target_count, image.isid_count);
-	assert_int_equal(image.target_count, image.reservation_count);
+	assert_int_equal(image.target_count, image.cluster_disk_count);
 	for (size_t i = 0; i < image.target_count; i++) {
 		snprintf(name, sizeof(name), "iqn.2026-01.org.example:%zu", i + 1);
 		assert_string_equal(image.targets[i].name, name);
 		assert_string_equal(image.isids[i].target_name, name);
-		assert_string_equal(image.reservations[i].wwid, name);
-		assert_int_equal(image.reservations[i].record.key, i + 1);
+		assert_string_equal(image.cluster_disks[i].wwid, name);
+		assert_int_equal(image.cluster_disks[i].role, STORE_DISK_JOINED);
 	}
 	count = (uint32_t)image.target_count;
 	store_image_free(&image);

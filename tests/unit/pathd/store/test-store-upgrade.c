@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Tests the upgrade of a state database of pathd 0.2.0, and the refusal of older ones. */
+/*
+ * Tests the upgrade of a state database of pathd 0.2.0, and the refusal of older ones. Its reservation
+ * tables are the same as those of 0.4.0.
+ */
 #include <errno.h>
 #include <setjmp.h>
 #include <sqlite3.h>
@@ -10,12 +13,14 @@
 
 #include <cmocka.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 #include "base/fault.h"
 #include "host/machine.h"
 #include "store/store.h"
 #include "store-version-16.h"
 
+#define NODE_KEY 0xff00000000000003
 #define OPTION_NAMES \
 	"specified, from_portal, from_target, queue_depth, auth, user, secret, target_user"
 /* A queue depth of 7, and CHAP with a secret of 2 bytes after its nonce and tag. */
@@ -57,7 +62,7 @@ static const char rows_16[] =
 	"INSERT INTO session_numbers VALUES ('iqn.b', 2, 40);"
 	"INSERT INTO spellings VALUES ('iqn.b', 'iqn.B');"
 	"INSERT INTO reservations VALUES ('3600', 2, x'ff00000000000003', zeroblob(8), 5, 1, 6,"
-	"	'boot', 11, 12, x'000000000000000d', 1, zeroblob(128), 1, 1, x'0000000000000006');"
+	"	'boot', 0, 12, x'000000000000000d', 1, zeroblob(128), 1, 1, x'0000000000000006');"
 	"INSERT INTO fences VALUES ('3600', x'ff00000000000004', 1, 'node 3', 100, 200, 1, 2, 'text',"
 	"	zeroblob(392), zeroblob(392));"
 	"INSERT INTO rosters VALUES (0, '3600', 1, 6, zeroblob(256), zeroblob(128));";
@@ -224,28 +229,13 @@ static void check_maps(const struct store_image *image)
 	assert_string_equal(image->lost_paths[0].portal, "one:3260");
 }
 
-static void check_reservations(const struct store_image *image, unsigned int intent)
+static void check_cluster_disk(const struct store_image *image, uint64_t key)
 {
-	const struct dsm_reservation_record *record = &image->reservations[0].record;
-	const struct store_fence *fence = &image->fences[0];
-
-	assert_int_equal(image->caller_keys[0].record.key, 0xabc);
-	assert_int_equal(image->rosters[0].roster.generation, 6);
-	assert_int_equal(image->reservations[0].mode, STORE_DISK_CLUSTER);
-	assert_int_equal(record->intent, intent);
-	assert_true(record->key == 0xff00000000000003);
-	assert_int_equal(record->unconfirmed, 11);
-	assert_int_equal(record->confirmed_offset, 12);
-	assert_int_equal(record->earlier_port, 13);
-	assert_int_equal(record->use, DSM_USE_OPEN);
-	assert_int_equal(record->seen_nodes, 6);
-	assert_true(fence->victim == 0xff00000000000004);
-	assert_int_equal(fence->state, STORE_FENCE_BY_PEER);
-	assert_string_equal(fence->requester, "node 3");
-	assert_int_equal(fence->requested_us, 100);
-	assert_true(fence->victim_registered);
-	assert_int_equal(fence->abort_method, 2);
-	assert_string_equal(fence->result, "text");
+	assert_int_equal(image->cluster_disk_count, 1);
+	assert_int_equal(image->cluster_disks[0].role, STORE_DISK_JOINED);
+	assert_int_equal(image->caller_keys[0].record.key, key);
+	assert_int_equal(image->caller_keys[0].record.flags, 0); /* never APTPL */
+	assert_string_equal(image->converted_disks[0].boot, "boot");
 }
 
 static void upgrade_keeps_all_records(void **state)
@@ -258,7 +248,7 @@ static void upgrade_keeps_all_records(void **state)
 		check_logins(image);
 		check_targets(image);
 		check_maps(image);
-		check_reservations(image, DSM_RESERVATION_REGISTERED);
+		check_cluster_disk(image, NODE_KEY);
 		assert_false(store_was_copied(fixture->store));
 		assert_int_equal(store_next_login_id(fixture->store), 9);
 	}
@@ -292,9 +282,10 @@ static void upgraded_records_are_deleted_with_their_map(void **state)
 	open_store(fixture);
 	assert_int_equal(store_apply(fixture->store, &purge, 1, NULL), 0);
 	image = open_store(fixture);
-	assert_int_equal(image->drain_timeout_count + image->lost_path_count + image->fence_count,
+	assert_int_equal(image->drain_timeout_count + image->lost_path_count +
+				 image->caller_key_count,
 			 0);
-	assert_int_equal(image->reservation_count, 1);
+	assert_int_equal(image->cluster_disk_count, 1);
 }
 
 /* A table that is newer than the database is created with the columns that later steps add. */
@@ -348,7 +339,137 @@ static void backup_of_version_16_is_restored_and_upgraded(void **state)
 	shell(fixture, "mv pathd.db pathd.db.copy");
 	assert_int_equal(store_restore(fixture->dir, &fault), 0);
 	check_logins(open_store(fixture));
-	check_reservations(&fixture->image, DSM_RESERVATION_FENCED); /* as after every restore */
+	check_cluster_disk(&fixture->image, 0); /* as after every restore */
+}
+
+static void copied_database_adopts_no_key(void **state)
+{
+	struct fixture *fixture = *state;
+
+	execute(fixture, "UPDATE node SET machine = 'id-2', host = '01020304'");
+	open_store(fixture);
+	assert_int_equal(fixture->image.cluster_disks[0].role, STORE_DISK_INHERITED);
+	assert_int_equal(fixture->image.caller_keys[0].record.key, 0);
+}
+
+/* ---- the reservations of pathd 0.4.0 ---- */
+
+/* Changes to the record of a member. */
+#define MEMBER "intent = 2"
+#define NEW "intent = 0, key = zeroblob(8), confirmed = 0, type = 0"
+#define LEFT "intent = 1, confirmed = 0"
+#define FENCED "intent = 3, use = 0"
+#define FOREIGN "intent = 4, confirmed = 0, type = 0"
+#define DUPLICATE_ID "intent = 5"
+#define LOST "intent = 6, use = 0"
+
+/* What a LUN is after the upgrade. */
+enum {
+	PLAIN = 0,
+	INHERITED = STORE_DISK_INHERITED,
+	JOINED = STORE_DISK_JOINED,
+	KEY = 1 << 2,
+	HAD_KEY = 1 << 3, /* in the record's boot; without KEY, it requires a reboot */
+	ADOPTED = JOINED | KEY | HAD_KEY,
+};
+
+static const struct row {
+	const char *name;
+	const char *arbiter; /* "1" is the first LUN, and "3601" its original WWID */
+	const char *changes[2];
+	unsigned int results[2];
+} rows[] = {
+	/* clang-format off */
+	{ "a member adopts its keys", "1", { MEMBER, "use = 0" }, { ADOPTED, ADOPTED } },
+	{ "a member without an arbiter adopts its keys", "", { MEMBER, MEMBER }, { ADOPTED, ADOPTED } },
+	{ "a member adopts the new key of a pending rekey", "1",
+	  { MEMBER, "old_key = x'ff00000000000009'" }, { ADOPTED, ADOPTED } },
+	{ "a retired LUN is no cluster disk", "1", { MEMBER, LEFT ", mode = 2" }, { ADOPTED, PLAIN } },
+	{ "a retired arbiter decides nothing", "1", { LEFT ", mode = 2", MEMBER }, { PLAIN, ADOPTED } },
+	{ "a plain LUN stays plain", "1", { MEMBER, NEW ", mode = 0" }, { ADOPTED, PLAIN } },
+	{ "a LUN that a member has left is inherited", "1", { MEMBER, LEFT }, { ADOPTED, INHERITED } },
+	{ "a foreign LUN is inherited", "", { MEMBER, FOREIGN }, { ADOPTED, INHERITED } },
+	{ "a key that serves only a fence is not adopted", "1", { MEMBER, "use = 2" }, { ADOPTED, INHERITED } },
+	{ "an unfinished join needs an unfence", "1", { MEMBER, "confirmed = 0" }, { ADOPTED, JOINED } },
+	{ "an unconfirmed registration is not adopted", "1", { MEMBER, "unconfirmed = 1" },
+	  { ADOPTED, JOINED | HAD_KEY } },
+	{ "with an unconfirmed registration on the arbiter, no key is adopted", "1",
+	  { "unconfirmed = 1", MEMBER }, { JOINED | HAD_KEY, JOINED | HAD_KEY } },
+	{ "a LUN that was unreachable during the unfence does not exclude a member", "1",
+	  { MEMBER, "intent = 3, use = 4" }, { ADOPTED, JOINED } },
+	{ "only the arbiter's record shows in which boot a node was fenced", "1", { FENCED, FENCED },
+	  { JOINED | HAD_KEY, JOINED } },
+	{ "the arbiter is also found by its original WWID", "3601", { FENCED, FENCED },
+	  { JOINED | HAD_KEY, JOINED } },
+	{ "a fenced node adopts no remaining key", "1", { FENCED, MEMBER }, { JOINED | HAD_KEY, JOINED } },
+	{ "a node that was fenced during its join must reboot", "", { FENCED ", confirmed = 0", NEW },
+	  { JOINED | HAD_KEY, INHERITED } },
+	{ "a former member adopts no remaining key", "1", { LOST, MEMBER }, { JOINED | HAD_KEY, JOINED } },
+	{ "a preempt on another LUN than the arbiter is a fence", "1", { MEMBER, "intent = 3, use = 3" },
+	  { JOINED | HAD_KEY, JOINED | HAD_KEY } },
+	{ "without an arbiter, a fence on one LUN applies to all", "", { MEMBER, FENCED },
+	  { JOINED | HAD_KEY, JOINED | HAD_KEY } },
+	{ "without an arbiter, a lost key applies to all LUNs", "", { LOST, MEMBER },
+	  { JOINED | HAD_KEY, JOINED | HAD_KEY } },
+	{ "a node that has left adopts no remaining key", "1", { LEFT, MEMBER }, { INHERITED, JOINED } },
+	{ "a node that has never joined inherits its disks", "1", { NEW, NEW }, { INHERITED, INHERITED } },
+	{ "a duplicate ID adopts no key", "", { DUPLICATE_ID ", confirmed = 0, type = 0", MEMBER },
+	  { INHERITED, JOINED | HAD_KEY } },
+	{ "a duplicate ID that has used its key must reboot", "1", { DUPLICATE_ID, FENCED },
+	  { INHERITED | HAD_KEY, JOINED } },
+	{ "the reset of a SCSI-2 map does not exclude a member", "", { MEMBER, FENCED ", type = 6" },
+	  { ADOPTED, JOINED | HAD_KEY } },
+	/* clang-format on */
+};
+
+static unsigned int result_of(const struct store_image *image, const char *wwid)
+{
+	unsigned int result = PLAIN;
+
+	for (size_t i = 0; i < image->cluster_disk_count; i++)
+		if (strcmp(image->cluster_disks[i].wwid, wwid) == 0)
+			result |= image->cluster_disks[i].role;
+	for (size_t i = 0; i < image->caller_key_count; i++)
+		if (strcmp(image->caller_keys[i].wwid, wwid) == 0 &&
+		    image->caller_keys[i].record.key == NODE_KEY)
+			result |= KEY;
+	for (size_t i = 0; i < image->converted_disk_count; i++)
+		if (strcmp(image->converted_disks[i].wwid, wwid) == 0)
+			result |= HAD_KEY;
+	return result;
+}
+
+static void add_lun(const struct fixture *fixture, int wwid, const char *changes)
+{
+	char sql[640];
+
+	snprintf(sql, sizeof(sql),
+		 "INSERT INTO maps VALUES ('%d', 'lun%d', '', '360%d', '', '', 0, '', 0, 0, 0);"
+		 "INSERT INTO reservations VALUES ('%d', 2, x'ff00000000000003', zeroblob(8), 7, 1,"
+		 "	6, 'boot', 0, 0, zeroblob(8), 1, zeroblob(128), 1, 1, zeroblob(8));"
+		 "UPDATE reservations SET %s WHERE wwid = '%d'",
+		 wwid, wwid, wwid, wwid, changes, wwid);
+	execute(fixture, sql);
+}
+
+static void check_row(void **state)
+{
+	const struct row *row = *state;
+	const struct store_image *image;
+	void *fixture;
+	char sql[80];
+
+	set_up(&fixture);
+	snprintf(sql, sizeof(sql), "DELETE FROM reservations; UPDATE rosters SET arbiter = '%s'",
+		 row->arbiter);
+	execute(fixture, sql);
+	add_lun(fixture, 1, row->changes[0]);
+	add_lun(fixture, 2, row->changes[1]);
+	image = open_store(fixture);
+	assert_int_equal(result_of(image, "1"), row->results[0]);
+	assert_int_equal(result_of(image, "2"), row->results[1]);
+	assert_int_equal(image->caller_keys[0].record.key, 0xabc); /* of a program on a plain map */
+	tear_down(&fixture);
 }
 
 #define WITH_VERSION_16(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -363,7 +484,15 @@ int main(void)
 		WITH_VERSION_16(failed_upgrade_changes_nothing),
 		WITH_VERSION_16(version_15_is_refused_and_left_unchanged),
 		WITH_VERSION_16(backup_of_version_16_is_restored_and_upgraded),
+		WITH_VERSION_16(copied_database_adopts_no_key),
 	};
+	struct CMUnitTest conversions[ARRAY_SIZE(rows)] = { 0 };
 
-	return cmocka_run_group_tests_name("store upgrade", tests, NULL, NULL);
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		conversions[i].name = rows[i].name;
+		conversions[i].test_func = check_row;
+		conversions[i].initial_state = (void *)&rows[i];
+	}
+	return cmocka_run_group_tests_name("store upgrade", tests, NULL, NULL) +
+	       cmocka_run_group_tests_name("reservations of 0.4.0", conversions, NULL, NULL);
 }

@@ -25,6 +25,7 @@
 #include "base/fault.h"
 #include "host/machine.h"
 #include "util/pool.h"
+#include "store/store-note.h"
 #include "store/store.h"
 
 #define NODE "iqn.2026-01.org.example:node"
@@ -167,53 +168,24 @@ static const struct store_change changes[] = {
 	  .table = &store_chap_memory,
 	  .chap_memory = { .target_name = DISK, .algorithm = ISCSI_CHAP_SHA3_256 } },
 	{ .op = STORE_PUT,
-	  .table = &store_reservations,
-	  .reservation = { WWID,
-			   STORE_DISK_RETIRED,
-			   { .intent = DSM_RESERVATION_FENCED,
-			     .reserves = true,
-			     .seen_nodes = UINT64_MAX - 1,
-			     .key = 0xffeeddccbbaa0001,
-			     .old_key = 2,
-			     .type = SCSI_PR_EXCLUSIVE_ACCESS_ALL_REGISTRANTS,
-			     .confirmed = true,
-			     .use = DSM_USE_FENCE_ONLY,
-			     .gateways = { 1, [DSM_RESERVATION_GATEWAYS_MAX - 1] = UINT32_MAX },
-			     .generation = UINT32_MAX,
-			     .boot_id = "01234567-89ab-cdef-0123-456789abcdef" } } },
+	  .table = &store_cluster_disks,
+	  .cluster_disk = { WWID, STORE_DISK_JOINED } },
 	{ .op = STORE_PUT,
 	  .table = &store_map_targets,
 	  .map_target = { .wwid = WWID, .target_name = DISK, .auth = STORE_AUTH_MUTUAL } },
 	{ .op = STORE_PUT,
-	  .table = &store_fences,
-	  .fence = { .wwid = WWID,
-		     .victim = 0xffeeddccbbaa0002,
-		     .state = STORE_FENCE_LIFTED,
-		     .requester = "node \"2\"",
-		     .requested_us = 1800000000000000,
-		     .ended_us = INT64_MAX,
-		     .victim_registered = true,
-		     .abort_method = DSM_ABORT_METHOD_FLUSH,
-		     .result = "as it should be",
-		     .before = { .generation = UINT32_MAX,
-				 .count = 2,
-				 .keys = { 1, UINT64_MAX },
-				 .registrations = { UINT32_MAX, 4 } },
-		     .after = { .generation = 1, .count = 0 } } },
+	  .table = &store_caller_keys,
+	  .caller_key = { WWID,
+			  { .key = 0xffeeddccbbaa0001,
+			    .changing = UINT32_MAX,
+			    .flags = SCSI_PR_APTPL,
+			    .ports = { 1, [DSM_CALLER_PATHS_MAX - 1] = UINT32_MAX } } } },
 	{ .op = STORE_PUT,
 	  .table = &store_target_portals,
 	  .target_portal = { .target_name = DISK, .address = { "10.0.0.3", 3260, true, 3 } } },
 	{ .op = STORE_PUT,
 	  .table = &store_luns,
 	  .lun = { .target_name = DISK, .lun = UINT32_MAX, .wwid = WWID, .attached = true } },
-	{ .op = STORE_PUT,
-	  .table = &store_rosters,
-	  .roster = { .arbiter = WWID,
-		      .roster = { .known = true,
-				  .generation = UINT32_MAX,
-				  .nodes = { 2, [DSM_RESERVATION_NODES_MAX - 1] = UINT16_MAX },
-				  .states = { DSM_NODE_MEMBER, [DSM_RESERVATION_NODES_MAX - 1] =
-								       DSM_NODE_FORMER } } } },
 };
 
 static void put_everything(struct fixture *fixture, struct store_change all[ARRAY_SIZE(changes)])
@@ -271,20 +243,18 @@ static void all_record_types_survive_reopen(void **state)
 	assert_memory_equal(&image.paths[0], &all[6].path, sizeof(all[6].path));
 	assert_int_equal(image.chap_memory_count, 1);
 	assert_memory_equal(&image.chap_memory[0], &all[7].chap_memory, sizeof(all[7].chap_memory));
-	assert_int_equal(image.reservation_count, 1);
-	assert_memory_equal(&image.reservations[0], &all[8].reservation,
-			    sizeof(all[8].reservation));
+	assert_int_equal(image.cluster_disk_count, 1);
+	assert_memory_equal(&image.cluster_disks[0], &all[8].cluster_disk,
+			    sizeof(all[8].cluster_disk));
 	assert_int_equal(image.map_target_count, 1);
 	assert_memory_equal(&image.map_targets[0], &all[9].map_target, sizeof(all[9].map_target));
-	assert_int_equal(image.fence_count, 1);
-	assert_memory_equal(&image.fences[0], &all[10].fence, sizeof(all[10].fence));
+	assert_int_equal(image.caller_key_count, 1);
+	assert_memory_equal(&image.caller_keys[0], &all[10].caller_key, sizeof(all[10].caller_key));
 	assert_int_equal(image.target_portal_count, 1);
 	assert_memory_equal(&image.target_portals[0], &all[11].target_portal,
 			    sizeof(all[11].target_portal));
 	assert_int_equal(image.lun_count, 1);
 	assert_memory_equal(&image.luns[0], &all[12].lun, sizeof(all[12].lun));
-	assert_int_equal(image.roster_count, 1);
-	assert_memory_equal(&image.rosters[0], &all[13].roster, sizeof(all[13].roster));
 	assert_string_equal(image.node.name, NODE);
 	assert_int_equal(image.node.host_random, host_random);
 	assert_int_equal(image.node.target_secret.length, 6);
@@ -311,10 +281,9 @@ static void put_replaces_record_and_keeps_order(void **state)
 	all[5].map.specified = 0;
 	all[6].path.role = POLICY_ROLE_PRIMARY;
 	all[7].chap_memory.algorithm = ISCSI_CHAP_SHA1;
-	all[8].reservation.record =
-		(struct dsm_reservation_record){ .intent = DSM_RESERVATION_UNREGISTERED };
+	all[8].cluster_disk.role = STORE_DISK_INHERITED;
 	all[9].map_target.auth = STORE_AUTH_CHAP;
-	all[10].fence.state = STORE_FENCE_DONE;
+	all[10].caller_key.record.key = 2;
 	all[12].lun.attached = false;
 	assert_int_equal(store_apply(fixture->store, all, ARRAY_SIZE(all), NULL), 0);
 	image = load(fixture);
@@ -330,13 +299,13 @@ static void put_replaces_record_and_keeps_order(void **state)
 	assert_int_equal(image.chap_memory[0].algorithm, ISCSI_CHAP_SHA1);
 	assert_int_equal(image.map_target_count, 1);
 	assert_int_equal(image.map_targets[0].auth, STORE_AUTH_CHAP);
-	assert_int_equal(image.fence_count, 1);
-	assert_int_equal(image.fences[0].state, STORE_FENCE_DONE);
+	assert_int_equal(image.caller_key_count, 1);
+	assert_int_equal(image.caller_keys[0].record.key, 2);
 	assert_int_equal(image.lun_count, 1);
 	assert_false(image.luns[0].attached);
-	assert_int_equal(image.reservation_count, 1);
-	assert_memory_equal(&image.reservations[0], &all[8].reservation,
-			    sizeof(all[8].reservation));
+	assert_int_equal(image.cluster_disk_count, 1);
+	assert_memory_equal(&image.cluster_disks[0], &all[8].cluster_disk,
+			    sizeof(all[8].cluster_disk));
 	store_image_free(&image);
 }
 
@@ -368,9 +337,9 @@ static void removal_deletes_only_dependent_records(void **state)
 		{ .op = STORE_CLEAR, .table = &store_paths, .path = changes[6].path },
 		{ .op = STORE_DELETE, .table = &store_luns, .lun = changes[12].lun },
 	};
-	const struct store_change reservation = { .op = STORE_DELETE,
-						  .table = &store_reservations,
-						  .reservation = changes[8].reservation };
+	const struct store_change leave = { .op = STORE_DELETE,
+					    .table = &store_cluster_disks,
+					    .cluster_disk = changes[8].cluster_disk };
 	struct store_image image;
 
 	put_everything(fixture, all);
@@ -386,12 +355,12 @@ static void removal_deletes_only_dependent_records(void **state)
 	assert_int_equal(image.lun_count, 0);
 	assert_int_equal(image.map_count, 1); /* map names and ISIDs are kept permanently */
 	assert_int_equal(image.isid_count, 1);
-	assert_int_equal(image.reservation_count, 1); /* a fenced node stays fenced */
+	assert_int_equal(image.cluster_disk_count, 1); /* only a leave removes it */
 	store_image_free(&image);
 
-	apply(fixture, &reservation);
+	apply(fixture, &leave);
 	image = load(fixture);
-	assert_int_equal(image.reservation_count, 0);
+	assert_int_equal(image.cluster_disk_count, 0);
 	store_image_free(&image);
 }
 
@@ -488,21 +457,6 @@ static void expect_open_error(struct fixture *fixture, int code)
 
 	assert_int_equal(store_open(fixture->state_dir, &store, &fault), code);
 	assert_null(store);
-}
-
-static void roster_of_another_arbiter_replaces_the_old_one(void **state)
-{
-	struct fixture *fixture = *state;
-	struct store_change roster = changes[13];
-	struct store_image image;
-
-	apply(fixture, &roster);
-	strcpy(roster.roster.arbiter, "another");
-	apply(fixture, &roster);
-	image = load(fixture);
-	assert_int_equal(image.roster_count, 1);
-	assert_string_equal(image.rosters[0].arbiter, "another");
-	store_image_free(&image);
 }
 
 static void clear_deletes_only_the_records_of_one_owner(void **state)
@@ -636,7 +590,7 @@ static void invalid_map_row_is_rejected(void **state)
 	assert_int_equal(image.map_count, 0);
 }
 
-static void invalid_reservation_row_is_rejected(void **state)
+static void invalid_cluster_disk_row_is_rejected(void **state)
 {
 	struct fixture *fixture = *state;
 	struct store_image image = { 0 };
@@ -645,10 +599,10 @@ static void invalid_reservation_row_is_rejected(void **state)
 	apply(fixture, &changes[8]);
 	store_close(fixture->store);
 	fixture->store = NULL;
-	execute(fixture, "UPDATE reservations SET key = x'01'");
+	execute(fixture, "UPDATE cluster_disks SET role = 3");
 	assert_int_equal(store_open(fixture->state_dir, &fixture->store, &fault), 0);
 	assert_int_equal(store_load(fixture->store, &image, &fault), -EUCLEAN);
-	assert_int_equal(image.reservation_count, 0);
+	assert_int_equal(image.cluster_disk_count, 0);
 }
 
 /* ---- corruption and recovery ---- */
@@ -753,7 +707,6 @@ static void corrupt_database_is_restored_from_backup(void **state)
 {
 	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
-	struct store_change in = changes[8];
 	struct store_image image = { 0 };
 	struct fault fault = { 0 };
 	char hint[200];
@@ -764,8 +717,6 @@ static void corrupt_database_is_restored_from_backup(void **state)
 	assert_non_null(strstr(hint, "no backup exists"));
 	assert_int_equal(store_restore(fixture->state_dir, &fault), -ENOENT);
 	put_everything(fixture, all);
-	in.reservation.record.intent = DSM_RESERVATION_REGISTERED;
-	apply(fixture, &in);
 	make_backup(fixture);
 	reopen_after_sql(fixture, "UPDATE maps SET failback = 2");
 	assert_int_equal(store_load(fixture->store, &image, &fault), -EUCLEAN);
@@ -782,7 +733,9 @@ static void corrupt_database_is_restored_from_backup(void **state)
 	assert_int_equal(image.login_count, 1);
 	assert_int_equal(image.maps[0].failback, POLICY_FAILBACK_MANUAL);
 	/* Other nodes may have fenced this node since the backup. */
-	assert_int_equal(image.reservations[0].record.intent, DSM_RESERVATION_FENCED);
+	assert_int_equal(image.cluster_disks[0].role, STORE_DISK_JOINED);
+	assert_int_equal(image.caller_keys[0].record.key, 0);
+	assert_int_equal(image.caller_keys[0].record.changing, 0);
 	store_image_free(&image);
 }
 
@@ -850,42 +803,49 @@ static void state_copied_from_other_host_gets_new_isids(void **state)
 	assert_true(store_was_copied(fixture->store));
 }
 
-static struct dsm_reservation_record record_after_restart_on(struct fixture *fixture,
-							     const char *id,
-							     enum dsm_reservation_intent intent)
-{
-	struct store_change put = changes[8];
-	struct dsm_reservation_record record;
-	struct store_image image;
-
-	put.reservation.record.intent = intent;
-	put.reservation.record.key = 1;
-	put.reservation.record.old_key = 2;
-	apply(fixture, &put);
-	restart_on(fixture, id, "");
-	image = load(fixture);
-	record = image.reservations[0].record;
-	store_image_free(&image);
-	return record;
-}
-
 static void state_copied_from_other_host_drops_registrations(void **state)
 {
 	struct fixture *fixture = *state;
+	struct store_change all[ARRAY_SIZE(changes)];
 
 	restart_on(fixture, "id-1", "");
-	assert_int_equal(record_after_restart_on(fixture, "id-1", DSM_RESERVATION_REGISTERED).intent,
-			 DSM_RESERVATION_REGISTERED);
-	assert_int_equal(record_after_restart_on(fixture, "id-2", DSM_RESERVATION_REGISTERED).intent,
-			 DSM_RESERVATION_DUPLICATE_ID);
-	assert_int_equal(record_after_restart_on(fixture, "id-3", DSM_RESERVATION_LOST).intent,
-			 DSM_RESERVATION_DUPLICATE_ID);
-	assert_int_equal(record_after_restart_on(fixture, "id-4", DSM_RESERVATION_FENCED).intent,
-			 DSM_RESERVATION_FENCED);
-	assert_int_equal(record_after_restart_on(fixture, "id-5", DSM_RESERVATION_UNREGISTERED).key,
-			 0);
-	assert_int_equal(
-		record_after_restart_on(fixture, "id-6", DSM_RESERVATION_REGISTERED).old_key, 0);
+	put_everything(fixture, all);
+	for (int is_copy = 0; is_copy <= 1; is_copy++) {
+		struct store_image image;
+
+		restart_on(fixture, is_copy ? "id-2" : "id-1", "");
+		image = load(fixture);
+		assert_int_equal(image.cluster_disks[0].role,
+				 is_copy ? STORE_DISK_INHERITED : STORE_DISK_JOINED);
+		assert_int_equal(image.caller_keys[0].record.key == 0, is_copy);
+		assert_int_equal(image.caller_keys[0].record.changing == 0, is_copy);
+		store_image_free(&image);
+	}
+}
+
+static void note_may_lack_columns_but_must_be_valid(void **state)
+{
+	static const char *const invalid[] = { " adopted=02", " adopted=0100", " adopted=1",
+					       " adopted=xy" };
+	struct store_caller_key stored = { .record.key = 7 };
+	const struct run_key key = run_key("test");
+	struct fixture *fixture = *state;
+	struct run_state *notes;
+	sd_event *event;
+
+	assert_true(sd_event_new(&event) >= 0);
+	assert_int_equal(run_state_open(event, fixture->state_dir, "boot", &notes, NULL), 0);
+	for (size_t i = 0; i < ARRAY_SIZE(invalid); i++) {
+		run_state_set(notes, key, invalid[i]);
+		assert_false(store_note_get(notes, key, &store_caller_keys, &stored));
+		assert_false(stored.record.adopted);
+	}
+	run_state_set(notes, key, " unknown=00 adopted=01");
+	assert_true(store_note_get(notes, key, &store_caller_keys, &stored));
+	assert_true(stored.record.adopted);
+	assert_int_equal(stored.record.key, 7);
+	run_state_close(notes);
+	sd_event_unref(event);
 }
 
 /* Otherwise the old sessions would remain on the target, and pathd would not drain their writes. */
@@ -957,7 +917,7 @@ static void isids_are_stable_without_state_directory(void **state)
 	}
 }
 
-static void map_removal_deletes_paths_but_keeps_reservation(void **state)
+static void map_removal_deletes_paths_but_keeps_cluster_disk(void **state)
 {
 	struct fixture *fixture = *state;
 	struct store_change all[ARRAY_SIZE(changes)];
@@ -970,7 +930,7 @@ static void map_removal_deletes_paths_but_keeps_reservation(void **state)
 	apply(fixture, &removal);
 	image = load(fixture);
 	assert_int_equal(image.map_count + image.path_count + image.map_target_count, 0);
-	assert_int_equal(image.reservation_count, 1); /* needs its own removal request */
+	assert_int_equal(image.cluster_disk_count, 1); /* needs its own removal request */
 	store_image_free(&image);
 }
 
@@ -1259,7 +1219,6 @@ int main(void)
 		WITH_STORE(failed_transaction_changes_nothing),
 		WITH_STORE(two_maps_cannot_have_one_name),
 		WITH_STORE(database_is_private_and_locked),
-		WITH_STORE(roster_of_another_arbiter_replaces_the_old_one),
 		WITH_STORE(clear_deletes_only_the_records_of_one_owner),
 		WITH_STORE(update_changes_one_part_and_creates_no_record),
 		WITH_STORE(a_new_login_option_gets_its_column),
@@ -1267,7 +1226,7 @@ int main(void)
 		WITH_STORE(a_foreign_database_is_refused),
 		WITH_STORE(garbage_is_refused),
 		WITH_STORE(invalid_map_row_is_rejected),
-		WITH_STORE(invalid_reservation_row_is_rejected),
+		WITH_STORE(invalid_cluster_disk_row_is_rejected),
 		WITH_STORE(corrupt_cache_rows_are_discarded),
 		WITH_STORE(read_error_is_not_reported_as_corruption),
 		WITH_STORE(corrupt_discovery_index_does_not_prevent_open),
@@ -1275,10 +1234,11 @@ int main(void)
 		WITH_STORE(missing_database_with_backup_is_not_recreated),
 		WITH_STORE(state_copied_from_other_host_gets_new_isids),
 		WITH_STORE(state_copied_from_other_host_drops_registrations),
+		WITH_STORE(note_may_lack_columns_but_must_be_valid),
 		WITH_STORE(new_machine_id_on_same_host_keeps_isids),
 		WITH_STORE(recreated_container_keeps_isids_and_open_nexuses),
 		WITH_STORE(isids_are_stable_without_state_directory),
-		WITH_STORE(map_removal_deletes_paths_but_keeps_reservation),
+		WITH_STORE(map_removal_deletes_paths_but_keeps_cluster_disk),
 		WITH_STORE(submissions_fail_independently_and_keep_order),
 		WITH_STORE(shutdown_completes_pending_submissions),
 		WITH_STORE(writes_fail_on_full_disk_and_succeed_afterwards),

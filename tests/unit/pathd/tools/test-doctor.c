@@ -285,11 +285,7 @@ static void healthy_daemon_passes_all_checks(void **state)
 	daemon_stop(&daemon);
 }
 
-#define NO_ARBITER_ERROR                                                                        \
-	"{\"error\":\"org.pathd.NotSupported\",\"parameters\":{\"cause\":\"arbiter-required\"," \
-	"\"reason\":\"add `arbiter = 36001405`\"}}"
-
-static void missing_arbiter_is_reported_with_the_line_from_the_daemon(void **state)
+static void cluster_disk_without_aptpl_is_reported(void **state)
 {
 	static const char *const replies[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION "\",\"plane\":\"kernel\","
@@ -297,37 +293,26 @@ static void missing_arbiter_is_reported_with_the_line_from_the_daemon(void **sta
 		"{\"parameters\":{\"maps\":[]}}",
 		"{\"parameters\":{\"sessions\":[]}}",
 		"{\"parameters\":{\"paths\":[]}}",
-		NO_ARBITER_ERROR,
+		"{\"parameters\":{\"reservations\":[{\"map\":\"a\",\"state\":\"joined\",\"covered\":true,\"aptpl\":false},"
+		"{\"map\":\"b\",\"state\":\"joined\",\"covered\":true,\"aptpl\":true},{\"map\":\"c\",\"state\":\"off\",\"covered\":false}]}}",
 		NULL,
 	};
 	struct daemon daemon;
 
 	put_healthy_host(*state);
 	put_good_daemon(*state);
-	put(*state, "etc/pathd/pathd.conf", "[reservation]\nuse = yes\n");
 	daemon_start(&daemon, *state, replies);
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
-	      "warning: arbiter: add `arbiter = 36001405`: see pathd-cluster(7)\n"
+	      "warning: fencing: every node must reboot after a restart of the array, because these cluster "
+	      "disks then lose their keys: a: on LIO with an explicit ACL for each node, set `aptpl = yes` in "
+	      "pathd.conf; otherwise use an array that supports APTPL\n"
+	      "note: fencing: fencing a node would not stop its writes to these maps: c: if the cluster's nodes "
+	      "share one of these maps, run `pathctl pr join MAP` on each\n"
 	      "ok: plane: the kernel data plane is in use: auto\n" GOOD_KERNEL NO_CONFLICTS
 		      GOOD_UDEV GOOD_QUEUES
 	      "ok: open files: the daemon's limit is 65536\n" GOOD_HOST);
 	daemon_stop(&daemon);
-}
-
-static void missing_arbiter_is_reported_without_the_daemon(void **state)
-{
-	put_healthy_host(*state);
-	put(*state, "etc/pathd/pathd.conf", "[reservation]\nuse = yes\n");
-	check(*state, "/nowhere", STATUS_FAILED,
-	      NO_DAEMON(
-		      "/nowhere") "warning: arbiter: fencing requires an arbiter, a LUN that all nodes share; unless one "
-				  "is stored, run `pathctl pr join WWID --arbiter` on every node: see pathd-cluster(7)\n" WOULD_RUN_KERNEL
-					  GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES GOOD_HOST);
-	put(*state, "etc/pathd/pathd.conf", "[reservation]\nuse = yes\narbiter = 36001405\n");
-	check(*state, "/nowhere", STATUS_FAILED,
-	      NO_DAEMON("/nowhere")
-		      WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS GOOD_UDEV GOOD_QUEUES GOOD_HOST);
 }
 
 static void single_portal_is_reported(void **state)
@@ -1048,8 +1033,7 @@ int main(void)
 		ROOT_TEST(healthy_host_reports_only_missing_daemon),
 		ROOT_TEST(healthy_daemon_passes_all_checks),
 		ROOT_TEST(long_recovery_timeout_set_by_pathd_causes_no_warning),
-		ROOT_TEST(missing_arbiter_is_reported_with_the_line_from_the_daemon),
-		ROOT_TEST(missing_arbiter_is_reported_without_the_daemon),
+		ROOT_TEST(cluster_disk_without_aptpl_is_reported),
 		ROOT_TEST(single_portal_is_reported),
 		ROOT_TEST(maps_that_depend_on_one_interface_are_reported),
 		ROOT_TEST(shared_subnet_reports_arp_ignore_and_rp_filter),

@@ -26,31 +26,29 @@
 	{                                                                                  \
 		"GetNode", "{\"parameters\":{\"key\":\"aabbccccbbaa0001\",\"node_id\":1}}" \
 	}
-#define DONE "{\"parameters\":{\"results\":[{\"what\":\"data\",\"ok\":true}]}}"
-#define FAILS(code, reason)                                                                 \
-	"{\"parameters\":{\"results\":[{\"what\":\"log\",\"ok\":true},"                     \
-	"{\"what\":\"data\",\"ok\":false,\"fault\":{\"what\":\"data\",\"reason\":\"" reason \
-	"\",\"code\":" code "}}]}}"
-#define FAILURE(map, code) \
-	"{\"ok\":false,\"fault\":{\"what\":\"" map "\",\"reason\":\"no path\",\"code\":" code "}}"
-#define RESERVATIONS(list) "{\"parameters\":{\"reservations\":[" list "]}}"
-#define RESERVATION(state, type, keys)                                                     \
-	"{\"map\":\"data\",\"state\":\"" state "\",\"reason\":\"\",\"type\":\"" type "\"," \
-	"\"generation\":7,\"keys\":[" keys "]}"
-#define UNREADABLE "{\"map\":\"log\",\"state\":\"unknown\",\"type\":\"none\",\"keys\":[]}"
-#define KEY(node) "{\"key\":\"aabbccccbbaa000" node "\",\"owner\":\"peer\",\"node\":" node "}"
-#define MEMBERS(list) "{\"parameters\":{\"membership\":\"member\",\"nodes\":[" list "]}}"
-#define NO_ARBITER                                                                                      \
-	{                                                                                               \
-		"ListMembers",                                                                          \
-			"{\"error\":\"org.pathd.NotSupported\",\"parameters\":{\"reason\":\"add it\"}}" \
+#define KEY(node) "aabbccccbbaa000" node
+#define STATE(call, reboot_reason, maps)                                                                                                \
+	{                                                                                                                               \
+		call, "{\"parameters\":{\"cluster\":{\"cluster_id\":\"aabbccccbbaa\",\"node_id\":1},\"reboot_reason\":\"" reboot_reason \
+		      "\",\"reservations\":[" maps "]}}"                                                                                \
 	}
-#define JOINED_WITH(keys)                                                             \
+#define NODE_STATE(reboot_reason, maps) STATE("ListReservations", reboot_reason, maps)
+#define UNREGISTERED_ONCE STATE("!ListReservations", "", DISK("unregistered"))
+#define DISK(state) \
+	"{\"map\":\"data\",\"state\":\"" state "\",\"was_joined\":true,\"settings\":{\"type\":7}}"
+#define RESPONSE(cdb, status, data)                                                   \
 	{                                                                             \
-		"ListReservations", RESERVATIONS(RESERVATION("joined", "none", keys)) \
+		cdb, "{\"parameters\":{\"status\":" status ",\"data\":\"" data "\"}}" \
 	}
-#define UNLISTED_WARNING \
-	"fence_pathd: warning: node 7 is registered but not in the node list, so it cannot be fenced\n"
+#define READ_KEYS "\"cdb\":\"5e00"
+#define READ_RESERVATION "\"cdb\":\"5e01"
+#define PR_OUT "\"cdb\":\"5f"
+/* @length: of the keys, as two hexadecimal digits. The first form applies to one read. */
+#define KEYS_ONCE(length, keys) RESPONSE("!" READ_KEYS, "0", "00000001000000" length keys)
+#define KEYS(length, keys) RESPONSE(READ_KEYS, "0", "00000001000000" length keys)
+#define NOT_RESERVED RESPONSE(READ_RESERVATION, "0", "0000000100000000")
+/* The parameter list of a preempt by node 1. */
+#define PREEMPT(node) "\"data_out\":\"" KEY("1") KEY(node)
 
 struct row {
 	const char *name;
@@ -58,57 +56,75 @@ struct row {
 	struct fake_reply replies[FAKE_REPLIES_MAX];
 	enum fence_status status;
 	const char *out;
-	const char *errors;
-	const char *calls; /* substring of the calls; NULL: no call is made */
+	const char *errors; /* substring; "": none */
+	const char *calls;  /* substring of the calls; NULL: no call is made */
 };
 
 static const struct row rows[] = {
 	{ "off preempts the node's key",
 	  "action=off\nplug=2\n",
-	  { NODE_1, { "ChangeReservation", DONE } },
+	  { KEYS_ONCE("10", KEY("1") KEY("2")) },
 	  FENCE_DONE,
 	  "",
 	  "",
-	  "{\"action\":\"fence\",\"node\":2," },
+	  PREEMPT("2") },
 	{ "reboot acts like off",
 	  "action=reboot\nport=node-b\n",
-	  { NODE_1, { "ChangeReservation", DONE } },
+	  { KEYS_ONCE("10", KEY("1") KEY("2")) },
 	  FENCE_DONE,
 	  "",
 	  "",
-	  "{\"action\":\"fence\",\"node\":2," },
+	  PREEMPT("2") },
 	{ "extra Pacemaker parameters are ignored and nodename replaces plug",
 	  "# comment\n\n crm_feature_set = 3.16.2\nstonith-timeout=60\nno value\nnodename=node-c\n"
 	  " action = off \r\n",
-	  { NODE_1, { "ChangeReservation", DONE } },
+	  { KEYS_ONCE("10", KEY("1") KEY("3")) },
 	  FENCE_DONE,
 	  "",
 	  "",
-	  "{\"action\":\"fence\",\"node\":3," },
-	{ "off fences LUNs in the given order and stops after a lost race",
-	  "action=off\nplug=0x2\nluns=data,log\n",
-	  { NODE_1, { "\"map\":\"data\"", FAILS("126", "node 2 was faster") } },
-	  FENCE_FAILED,
+	  PREEMPT("3") },
+	{ "luns is ignored with a warning",
+	  "action=off\nplug=0x2\nluns=log\n",
+	  { KEYS_ONCE("10", KEY("1") KEY("2")) },
+	  FENCE_DONE,
 	  "",
-	  "fence_pathd: data: node 2 was faster\n",
-	  "{\"action\":\"fence\",\"map\":\"data\",\"node\":2," },
-	{ "an incomplete fence reports the affected maps",
+	  "warning: the parameter luns is ignored",
+	  PREEMPT("2") },
+	{ "off fails after a lost race",
 	  "action=off\nplug=2\n",
-	  { NODE_1,
-	    { "ChangeReservation",
-	      "{\"parameters\":{\"results\":[" FAILURE("old", "126") "," FAILURE(
-		      "data", "61") "," FAILURE("log", "61") "]}}" } },
+	  { KEYS_ONCE("10", KEY("1") KEY("2")), RESPONSE(PR_OUT, "24", ""), KEYS("08", KEY("2")) },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: fencing is incomplete, 2 may still be able to write: data: no path; same error on log\n",
-	  "fence" },
-	{ "off fails if no map uses reservations",
+	  "cannot fence 2: map data: this node has no key",
+	  PREEMPT("2") },
+	{ "off fails if the key remains",
 	  "action=off\nplug=2\n",
-	  { NODE_1, { "ChangeReservation", "{\"parameters\":{\"results\":[]}}" } },
+	  { KEYS("10", KEY("1") KEY("2")) },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: no map uses persistent reservations\n",
-	  "fence" },
+	  "node 2 has a key again",
+	  PREEMPT("2") },
+	{ "off fails if the LUN has a foreign key",
+	  "action=off\nplug=2\n",
+	  { KEYS("10", KEY("1") "1122334455660001") },
+	  FENCE_FAILED,
+	  "",
+	  "has the key 1122334455660001",
+	  READ_KEYS },
+	{ "off fails without a cluster disk",
+	  "action=off\nplug=2\n",
+	  { NODE_STATE("", DISK("off")) },
+	  FENCE_FAILED,
+	  "",
+	  "this node has no cluster disk",
+	  "ListReservations" },
+	{ "off fails on a node that must reboot",
+	  "action=off\nplug=2\n",
+	  { NODE_STATE("fenced", DISK("fenced")) },
+	  FENCE_FAILED,
+	  "",
+	  "this node must reboot",
+	  "ListReservations" },
 	{ "a node does not fence itself",
 	  "action=off\nplug=node-a\n",
 	  { NODE_1 },
@@ -122,7 +138,7 @@ static const struct row rows[] = {
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: no node specified: use plug=NODE\n",
-	  "GetNode" },
+	  NULL },
 	{ "off fails for an unknown node name",
 	  "action=off\nplug=node-x\n",
 	  { NODE_1 },
@@ -133,19 +149,19 @@ static const struct row rows[] = {
 	  "GetNode" },
 	{ "off fails for an unknown node ID although no LUN has its key",
 	  "action=off\nplug=9\n",
-	  { NODE_1, { "ChangeReservation", DONE } },
+	  { NODE_1 },
 	  FENCE_FAILED,
 	  "",
 	  "fence_pathd: unknown node 9: no such name or ID in the nodes file (default: "
 	  "/etc/pathd/nodes) or, without that file, in the node list of `pathctl node set` or of corosync\n",
 	  "GetNode" },
-	{ "off fails if the daemon closes the connection",
-	  "action=off\nplug=2\n",
-	  { NODE_1 },
+	{ "off fails if the daemon does not reply",
+	  "action=off\nplug=2\npower_timeout=1\n",
+	  { { "ListReservations", NULL } },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: pathd closed the connection\n",
-	  "fence" },
+	  "did not reply",
+	  "ListReservations" },
 	{ "off fails if this node has no key",
 	  "action=off\nplug=2\n",
 	  { { "GetNode", "{\"parameters\":{\"key\":\"\"}}" } },
@@ -153,22 +169,13 @@ static const struct row rows[] = {
 	  "",
 	  "fence_pathd: this node has no reservation key; set its cluster ID and node ID with `pathctl node set`\n",
 	  "GetNode" },
-	{ "on registers this node, reserves and verifies",
+	{ "on registers this node",
 	  "action=on\nplug=node-a\n",
-	  { NODE_1, { "ChangeReservation", DONE } },
+	  { UNREGISTERED_ONCE, UNREGISTERED_ONCE, KEYS_ONCE("08", KEY("2")) },
 	  FENCE_DONE,
 	  "",
 	  "",
-	  "{\"action\":\"verify\"}" },
-	{ "on ignores a LUN of another cluster",
-	  "action=on\n",
-	  { NODE_1,
-	    { "verify", FAILS("129", "of another cluster") },
-	    { "ChangeReservation", DONE } },
-	  FENCE_DONE,
-	  "",
-	  "",
-	  "verify" },
+	  "\"data_out\":\"0000000000000000" KEY("1") },
 	{ "on fails for another node",
 	  "action=on\nplug=2\n",
 	  { NODE_1 },
@@ -178,194 +185,74 @@ static const struct row rows[] = {
 	  "GetNode" },
 	{ "on fails if the reservation fails",
 	  "action=on\n",
-	  { NODE_1, { "\"reserve\"", FAILS("52", "another type") }, { "ChangeReservation", DONE } },
+	  { NOT_RESERVED },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: data: another type\n",
-	  "reserve" },
+	  "no reservation after RESERVE",
+	  PR_OUT "0107" },
+	{ "on fails before the reboot",
+	  "action=on\n",
+	  { NODE_STATE("fenced", DISK("fenced")) },
+	  FENCE_FAILED,
+	  "",
+	  "this node must reboot",
+	  "ListReservations" },
 	{ "a node with a key is on",
 	  "action=status\nplug=2\n",
-	  { NODE_1,
-	    { "verify", DONE },
-	    { "ListReservations",
-	      RESERVATIONS(UNREADABLE "," RESERVATION("joined", "none", KEY("1") "," KEY("2"))) } },
+	  { KEYS("10", KEY("1") KEY("2")) },
 	  FENCE_DONE,
 	  "Status: ON\n",
 	  "",
-	  "verify" },
+	  READ_KEYS },
+	{ "a node may have a key beyond a truncated list",
+	  "action=status\nplug=2\n",
+	  { KEYS("10", KEY("1")) },
+	  FENCE_DONE,
+	  "Status: ON\n",
+	  "",
+	  READ_KEYS },
 	{ "a node without a key on a reserved LUN is off",
 	  "action=status\nplug=2\n",
-	  { NODE_1,
-	    { "verify", FAILS("128", "this node is fenced") },
-	    { "ListReservations",
-	      RESERVATIONS(RESERVATION("fenced", "write-exclusive-registrants", KEY("3"))) } },
+	  { NODE_STATE("fenced", DISK("fenced")), KEYS("08", KEY("3")) },
 	  FENCE_OFF,
 	  "Status: OFF\n",
 	  "",
-	  "verify" },
+	  READ_KEYS },
 	{ "status fails if a LUN is not reserved",
 	  "action=status\nplug=2\n",
-	  { NODE_1,
-	    { "verify", DONE },
-	    { "ListReservations", RESERVATIONS(RESERVATION("joined", "none", KEY("1"))) } },
+	  { NOT_RESERVED },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: map data: not reserved, so a node without a key can write; run `pathctl pr reserve`\n",
-	  "verify" },
+	  "map data: the LUN is not reserved",
+	  READ_KEYS },
 	{ "status fails if a LUN cannot be read",
-	  "action=status\nplug=2\n",
-	  { NODE_1,
-	    { "verify", DONE },
-	    { "ListReservations", RESERVATIONS(RESERVATION("joined", "write-exclusive-registrants",
-							   KEY("1")) "," UNREADABLE) } },
+	  "action=status\nplug=2\npower_timeout=1\n",
+	  { RESPONSE(READ_KEYS, "8", "") },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: map log: cannot read the reservation state\n",
-	  "verify" },
-	{ "status ignores an unreadable LUN that is optional for fencing",
-	  "action=status\nplug=2\n",
-	  { NODE_1,
-	    { "verify", DONE },
-	    { "ListReservations",
-	      RESERVATIONS(RESERVATION(
-		      "joined", "write-exclusive-registrants",
-		      KEY("1")) ",{\"map\":\"log\",\"state\":\"unknown\",\"missing\":true}") } },
-	  FENCE_OFF,
-	  "Status: OFF\n",
-	  "",
-	  "verify" },
-	{ "status fails if the reservation has not been read yet",
-	  "action=status\nplug=2\n",
-	  { NODE_1,
-	    { "verify", DONE },
-	    { "ListReservations", RESERVATIONS(RESERVATION("joined", "", KEY("1"))) } },
-	  FENCE_FAILED,
-	  "",
-	  "fence_pathd: map data: cannot read the reservation state\n",
-	  "verify" },
-	{ "status fails if the verification fails",
-	  "action=status\nplug=2\n",
-	  { NODE_1, { "verify", FAILS("61", "no path") } },
-	  FENCE_FAILED,
-	  "",
-	  "fence_pathd: data: no path\n",
-	  "verify" },
-	{ "status ignores LUNs on which this node is not registered",
-	  "action=status\nplug=2\n",
-	  { NODE_1,
-	    { "verify", FAILS("129", "of another cluster") },
-	    { "ListReservations",
-	      RESERVATIONS(RESERVATION("foreign", "none", "") "," RESERVATION(
-		      "unregistered", "none",
-		      KEY("3")) "," RESERVATION("lost", "none",
-						"") "," RESERVATION("joined",
-								    "write-exclusive-registrants",
-								    KEY("1"))) } },
-	  FENCE_OFF,
-	  "Status: OFF\n",
-	  "",
-	  "verify" },
-	{ "a node that registered again on a LUN that lost its keys is on",
-	  "action=status\nplug=2\n",
-	  { NODE_1,
-	    { "verify", FAILS("126", "keys were lost") },
-	    { "ListReservations", RESERVATIONS(RESERVATION("lost", "none", KEY("2")) "," RESERVATION(
-					  "joined", "write-exclusive-registrants", KEY("1"))) } },
-	  FENCE_DONE,
-	  "Status: ON\n",
-	  "",
-	  "verify" },
-	{ "a node with a key on a LUN that this node has left is on",
-	  "action=status\nplug=2\n",
-	  { NODE_1,
-	    { "verify", DONE },
-	    { "ListReservations",
-	      RESERVATIONS(RESERVATION("unregistered", "none", KEY("2")) "," RESERVATION(
-		      "joined", "write-exclusive-registrants", KEY("1"))) } },
-	  FENCE_DONE,
-	  "Status: ON\n",
-	  "",
-	  "verify" },
-	{ "monitor checks the fence and changes nothing",
+	  "map data: PERSISTENT RESERVE IN has failed",
+	  READ_KEYS },
+	{ "monitor accepts the key of an unlisted node",
 	  "action=monitor\n",
-	  { NODE_1,
-	    { "check_fence", DONE },
-	    { "ListReservations",
-	      RESERVATIONS("{\"map\":\"x\",\"state\":\"off\"}," RESERVATION(
-		      "foreign", "none", KEY("7")) "," RESERVATION("joined", "none", KEY("2"))) } },
+	  { KEYS("10", KEY("1") KEY("7")) },
 	  FENCE_DONE,
 	  "",
 	  "",
-	  "{\"action\":\"check_fence\",\"nodes\":[1,2,3]}" },
-	{ "monitor fails if a fence would fail",
+	  READ_KEYS },
+	{ "monitor fails if this node has no key",
 	  "action=monitor\n",
-	  { NODE_1, { "check_fence", FAILS("128", "this node is fenced") } },
+	  { KEYS("08", KEY("2")) },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: data: this node is fenced\n",
-	  "check_fence" },
-	{ "monitor warns about an unlisted node",
+	  "map data: this node has no key",
+	  READ_KEYS },
+	{ "monitor uses the agent's node list",
 	  "action=monitor\n",
-	  { NODE_1, { "check_fence", DONE }, JOINED_WITH(KEY("7")) },
-	  FENCE_DONE,
-	  "",
-	  UNLISTED_WARNING,
-	  "check_fence" },
-	{ "monitor fails without an arbiter",
-	  "action=monitor\n",
-	  { NODE_1, NO_ARBITER, { "ChangeReservation", DONE } },
+	  { NOT_RESERVED, KEYS("10", KEY("1") KEY("2")) },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: add it\n",
-	  "ListMembers" },
-	{ "off fails without an arbiter, even for named LUNs",
-	  "action=off\nplug=2\nluns=data\n",
-	  { NODE_1, NO_ARBITER, { "ChangeReservation", DONE } },
-	  FENCE_FAILED,
-	  "",
-	  "fence_pathd: add it\n",
-	  "ListMembers" },
-	{ "off passes its node list, and warns about an unlisted node",
-	  "action=off\nplug=2\n",
-	  { NODE_1, { "ChangeReservation", DONE }, JOINED_WITH(KEY("7")) },
-	  FENCE_DONE,
-	  "",
-	  UNLISTED_WARNING,
-	  "\"nodes\":[1,2,3]" },
-	{ "off ignores the keys of node 0",
-	  "action=off\nplug=2\n",
-	  { NODE_1, { "ChangeReservation", DONE }, JOINED_WITH(KEY("0")) },
-	  FENCE_DONE,
-	  "",
-	  "",
-	  "\"fence\"" },
-	{ "monitor fails if the only LUN belongs to another cluster",
-	  "action=monitor\n",
-	  { NODE_1, { "ListReservations", RESERVATIONS(RESERVATION("foreign", "none", "")) } },
-	  FENCE_FAILED,
-	  "",
-	  "fence_pathd: this node is not registered on any map that uses persistent reservations\n",
-	  "ListReservations" },
-	{ "monitor reports a key that does not match the node's IDs",
-	  "action=monitor\n",
-	  { NODE_1,
-	    { "ListReservations",
-	      RESERVATIONS("{\"map\":\"x\",\"state\":\"joined\",\"key\":\"1122334455660001\"}") } },
-	  FENCE_FAILED,
-	  "",
-	  "fence_pathd: map x: the registered key does not match this node's cluster ID and node ID; run `pathctl pr rekey --all`\n",
-	  "ListReservations" },
-	{ "status reports an unreadable LUN even after an ignorable error",
-	  "action=status\nplug=2\n",
-	  { NODE_1,
-	    { "verify", "{\"parameters\":{\"results\":[{\"ok\":false,\"fault\":{\"what\":\"data\","
-			"\"reason\":\"not registered\",\"code\":126}},{\"ok\":false,\"fault\":{"
-			"\"what\":\"log\",\"reason\":\"not readable\",\"code\":61}}]}}" },
-	    { "ListReservations", RESERVATIONS(RESERVATION("joined", "WEAR", "")) } },
-	  FENCE_FAILED,
-	  "",
-	  "fence_pathd: log: not readable\n",
-	  "verify" },
+	  "any host can write until node 3 has joined",
+	  READ_KEYS },
 	{ "list prints the nodes",
 	  "action=list\n",
 	  { { 0 } },
@@ -375,11 +262,11 @@ static const struct row rows[] = {
 	  NULL },
 	{ "validate-all accepts a valid configuration",
 	  "action=validate-all\nplug=node1\n",
-	  { NODE_1, { "ListReservations", RESERVATIONS(RESERVATION("unregistered", "none", "")) } },
+	  { NODE_1 },
 	  FENCE_DONE,
 	  "",
 	  "",
-	  "ListReservations" },
+	  "GetNode" },
 	{ "an unknown action",
 	  "action=explode\n",
 	  { { 0 } },
@@ -407,9 +294,11 @@ struct run {
 static struct fake_pathd *start_daemon(const struct fake_reply *replies)
 {
 	static const struct fake_reply defaults[] = {
-		{ "ListMembers", MEMBERS("") },
-		{ "check_fence", DONE },
-		JOINED_WITH(""),
+		NODE_1,
+		NODE_STATE("", DISK("joined")),
+		KEYS("08", KEY("1")),
+		RESPONSE(READ_RESERVATION, "0", "000000010000001000000000000000000000000000070000"),
+		RESPONSE(PR_OUT, "0", ""),
 		{ 0 },
 	};
 	static struct fake_reply all[FAKE_REPLIES_MAX];
@@ -468,7 +357,8 @@ static void check_row(void **state)
 				   "# the cluster\n1 node-a\n0x2 node-b\n\n3 node-c\n",
 				   row->replies);
 
-	assert_string_equal(run.errors, row->errors);
+	if (!*row->errors || !strstr(run.errors, row->errors))
+		assert_string_equal(run.errors, row->errors);
 	assert_string_equal(run.out, row->out);
 	assert_int_equal(run.status, row->status);
 	if (row->calls)
@@ -492,12 +382,11 @@ static void ambiguous_node_list_prevents_fencing(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
 		struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL },
 					   "action=off\nplug=node-c\n", files[i].names,
-					   (struct fake_reply[FAKE_REPLIES_MAX]){
-						   NODE_1, { "ChangeReservation", DONE } });
+					   (struct fake_reply[FAKE_REPLIES_MAX]){ NODE_1 });
 
 		assert_int_equal(run.status, FENCE_FAILED);
 		assert_non_null(strstr(run.errors, files[i].why));
-		assert_null(strstr(run.calls, "ChangeReservation"));
+		assert_null(strstr(run.calls, "ScsiCommand"));
 		run_free(&run);
 	}
 }
@@ -521,9 +410,9 @@ static void node_names_are_resolved_through_corosync(void **state)
 		const char *expected;
 	} cases[] = {
 		{ "action=list\n", FENCE_DONE, "alpha,\n10.0.0.2,\n" },
-		{ "action=off\nplug=alpha\n", FENCE_DONE, "\"node\":12," },
-		{ "action=off\nplug=10.0.0.1\n", FENCE_DONE, "\"node\":12," },
-		{ "action=off\nplug=12\n", FENCE_DONE, "\"node\":12," },
+		{ "action=off\nplug=alpha\n", FENCE_DONE, PREEMPT("c") },
+		{ "action=off\nplug=10.0.0.1\n", FENCE_DONE, PREEMPT("c") },
+		{ "action=off\nplug=12\n", FENCE_DONE, PREEMPT("c") },
 		/* 1 is a list index, not a node ID. */
 		{ "action=off\nplug=1\n", FENCE_FAILED, "unknown node 1:" },
 		/*
@@ -532,9 +421,8 @@ static void node_names_are_resolved_through_corosync(void **state)
 		 */
 		{ "action=off\nplug=10.0.0.2\n", FENCE_FAILED, "node 10.0.0.2: " },
 	};
-	static const struct fake_reply replies[FAKE_REPLIES_MAX] = {
-		NODE_1, { "ChangeReservation", DONE }
-	};
+	static const struct fake_reply replies[FAKE_REPLIES_MAX] = { KEYS_ONCE("10",
+									       KEY("1") KEY("c")) };
 	char dir[] = "/tmp/pathd-test-XXXXXX";
 	char *path = strdup(getenv("PATH"));
 	char program[64];
@@ -567,9 +455,7 @@ static void node_names_are_resolved_through_corosync(void **state)
 
 static void validate_all_fails_without_node_list(void **state)
 {
-	static const struct fake_reply replies[FAKE_REPLIES_MAX] = {
-		NODE_1, { "ListReservations", RESERVATIONS(RESERVATION("joined", "none", "")) }
-	};
+	static const struct fake_reply replies[FAKE_REPLIES_MAX] = { NODE_1 };
 	struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL }, "action=validate-all\n",
 				   "", replies);
 

@@ -305,11 +305,10 @@ static const struct fake_reply healthy_replies[] = {
 	{ "ListPaths",
 	  "{\"parameters\":{\"paths\":[{\"session\":4,\"lun\":1,\"map\":\"m\",\"failures\":9}]}}" },
 	{ "ListReservations", "{\"parameters\":{\"reservations\":[]}}" },
-	{ "ListFences", "{\"parameters\":{\"fences\":[]}}" },
 	{ 0 },
 };
 static const struct fake_reply denied_replies[] = {
-	{ "ListFences",
+	{ "ListReservations",
 	  "{\"error\":\"org.pathd.PermissionDenied\",\"parameters\":{\"reason\":\"not you\"}}" },
 	{ "", "{\"parameters\":{}}" },
 	{ 0 },

@@ -26,35 +26,22 @@
 #include "compat/mpathpersist/print.h"
 
 #define OWN "aabbccccbbaa0001"
-#define NODE                                                                      \
-	{                                                                         \
-		"GetNode", "{\"parameters\":{\"key\":\"" OWN "\",\"node_id\":1}}" \
-	}
-#define DONE                                                                                 \
-	{                                                                                    \
-		"Change", "{\"parameters\":{\"results\":[{\"what\":\"data\",\"ok\":true}]}}" \
-	}
-#define FAILS(code)                                                                                \
-	{                                                                                          \
-		"Change",                                                                          \
-			"{\"parameters\":{\"results\":[{\"what\":\"data\",\"ok\":false,\"fault\":" \
-			"{\"what\":\"data\",\"reason\":\"no\",\"code\":" code "}}]}}"              \
-	}
-#define RESERVATION(rest)                                                       \
-	{                                                                       \
-		"List", "{\"parameters\":{\"reservations\":[{\"map\":\"data\"," \
-			"\"state\":\"joined\",\"generation\":26," rest "}]}}"   \
-	}
 #define CONFLICT \
 	"persistent reserve out: scsi status: Reservation Conflict\nPR out: command failed\n"
-#define MODE(mode)                                                                 \
-	{                                                                          \
-		"GetMap", "{\"parameters\":{\"map\":{\"key_mode\":\"" mode "\"}}}" \
-	}
 #define SCSI(rest)                                                      \
 	{                                                               \
 		"ScsiCommand", "{\"parameters\":{\"status\":" rest "}}" \
 	}
+#define SENSE(key, code) SCSI("2,\"sense\":\"7000" key "000000000a00000000" code "00000000\"")
+#define DATA(bytes) SCSI("0,\"data\":\"" bytes "\"")
+#define REFUSED(code)                                                                                      \
+	{                                                                                                  \
+		"ScsiCommand",                                                                             \
+			"{\"error\":\"org.pathd.Failed\",\"parameters\":{\"reason\":\"no\",\"code\":" code \
+			"}}"                                                                               \
+	}
+#define SENT(cdb, keys) "\"cdb\":\"" cdb "00000000001800\",\"data_out\":\"" keys
+#define NO_KEY "0000000000000000"
 #define FAILED "PR out: command failed\n"
 
 struct row {
@@ -66,173 +53,132 @@ struct row {
 	const char *calls; /* substring of the daemon calls; "": no call is made */
 };
 
-/* The map is a cluster disk unless a row has its own MODE. */
 static const struct row rows[] = {
 	{ "the caller's key is passed on with its flags",
 	  "-o -I -S 123abc -Z -Y data",
-	  { MODE("none"), SCSI("0") },
+	  { SCSI("0") },
 	  PERSIST_DONE,
 	  "",
 	  "\"cdb\":\"5f060000000000001800\","
 	  "\"data_out\":\"00000000000000000000000000123abc0000000005000000\"" },
 	{ "a conflict with the caller's key is reported",
 	  "-o -R -T1 -K 1 data",
-	  { MODE("caller"), SCSI("24") },
+	  { SCSI("24") },
 	  PERSIST_CONFLICT,
 	  CONFLICT,
 	  "5f0101" },
 	{ "ILLEGAL REQUEST with the caller's key is reported",
 	  "-o -L -T1 -K 1 data",
-	  { MODE("caller"), SCSI("2,\"sense\":\"700005000000000a00000000260400000000\"") },
+	  { SCSI("2,\"sense\":\"700005000000000a00000000260400000000\"") },
 	  PERSIST_ILLEGAL,
 	  FAILED,
 	  "5f0201" },
 	{ "the keys of a map without a key are read",
 	  "-i -k data",
-	  { MODE("none"), SCSI("0,\"data\":\"00000002000000080000000000000007\"") },
+	  { SCSI("0,\"data\":\"00000002000000080000000000000007\"") },
 	  PERSIST_DONE,
 	  "  PR generation=0x2, \t1 registered reservation key follows:\n    0x7\n",
 	  "5e00" },
-	{ "registering this node's key joins",
-	  "-o -G -S 0x" OWN " -d data",
-	  { NODE, DONE },
-	  PERSIST_DONE,
-	  "",
-	  "{\"action\":\"join\",\"map\":\"data\"}" },
 	{ "LVM registers",
 	  "--out --register-ignore --param-sark=0xAABBCCCCBBAA0001 data",
-	  { NODE, DONE },
+	  { SCSI("0") },
 	  PERSIST_DONE,
 	  "",
-	  "{\"action\":\"join\",\"map\":\"data\"}" },
+	  SENT("5f0600", NO_KEY OWN) },
 	{ "LVM unregisters",
 	  "--out --register --param-rk=0x" OWN " data",
-	  { NODE, DONE },
+	  { SCSI("0") },
 	  PERSIST_DONE,
 	  "",
-	  "{\"action\":\"leave\",\"map\":\"data\",\"ignore_users\":true}" },
+	  SENT("5f0000", OWN NO_KEY) },
 	{ "LVM preempts a host's key",
 	  "--out --preempt-abort --param-sark=0xaabbccccbbaa0002 --param-rk=0x" OWN
 	  " --prout-type=7 data",
-	  { NODE, DONE },
+	  { SCSI("0") },
 	  PERSIST_DONE,
 	  "",
-	  "{\"action\":\"fence\",\"map\":\"data\",\"key\":\"aabbccccbbaa0002\"}" },
+	  SENT("5f0507", OWN "aabbccccbbaa0002") },
 	{ "LVM clears",
 	  "--out --clear --param-rk=0x" OWN " data",
-	  { NODE, DONE },
+	  { SCSI("0") },
 	  PERSIST_DONE,
 	  "",
-	  "{\"action\":\"clear\",\"map\":\"data\",\"force\":true}" },
+	  SENT("5f0300", OWN NO_KEY) },
 	{ "fence_mpath reserves",
 	  "-o --reserve --prout-type=5 --param-rk=" OWN " -d data",
-	  { NODE, DONE },
+	  { SCSI("0") },
 	  PERSIST_DONE,
 	  "",
-	  "{\"action\":\"reserve\",\"map\":\"data\",\"type\":\"write-exclusive-registrants\"}" },
+	  SENT("5f0105", OWN NO_KEY) },
 	{ "release",
 	  "-oLK " OWN " -T7 data",
-	  { NODE, DONE },
+	  { SCSI("0") },
 	  PERSIST_DONE,
 	  "",
-	  "{\"action\":\"release\",\"map\":\"data\","
-	  "\"type\":\"write-exclusive-all-registrants\"}" },
-	{ "an arbitrary key is refused",
-	  "-o -G -S 123abc data",
-	  { NODE, DONE },
-	  PERSIST_ILLEGAL,
-	  FAILED,
-	  "GetNode" },
-	{ "another node's key as reservation key is a conflict",
-	  "-o -R -T5 -K aabbccccbbaa0002 data",
-	  { NODE, DONE },
-	  PERSIST_CONFLICT,
-	  CONFLICT,
-	  "GetNode" },
-	{ "preempting this node's key is refused",
-	  "-o -A -K " OWN " -S " OWN " data",
-	  { NODE, DONE },
-	  PERSIST_ILLEGAL,
-	  FAILED,
-	  "GetNode" },
-	{ "a single-nexus reservation type is refused",
-	  "-o -R -T1 -K " OWN " data",
-	  { NODE, DONE },
-	  PERSIST_ILLEGAL,
-	  FAILED,
-	  "GetNode" },
-	{ "unregistering an unregistered key is a conflict",
-	  "-o -G -K 5 -S 0 data",
-	  { NODE, DONE },
-	  PERSIST_CONFLICT,
-	  CONFLICT,
-	  "GetNode" },
-	{ "a fenced node gets a conflict",
+	  SENT("5f0207", OWN NO_KEY) },
+	{ "a change of a cluster disk is illegal",
 	  "-o -G -S " OWN " data",
-	  { NODE, FAILS("128") },
-	  PERSIST_CONFLICT,
-	  CONFLICT,
-	  "join" },
+	  { REFUSED("22") },
+	  PERSIST_ILLEGAL,
+	  FAILED,
+	  "5f00" },
 	{ "an unresponsive LUN is not ready",
 	  "-o -G -S " OWN " data",
-	  { NODE, FAILS("61") },
+	  { REFUSED("61") },
 	  PERSIST_NOT_READY,
 	  FAILED,
-	  "join" },
+	  "5f00" },
 	{ "a LUN without reservation support is unsupported",
 	  "-o -G -S " OWN " data",
-	  { NODE, FAILS("95") },
+	  { SENSE("05", "2000") },
 	  PERSIST_UNSUPPORTED,
 	  FAILED,
-	  "join" },
+	  "5f00" },
 	{ "each registration is printed on one line",
 	  "-i -k -d data",
-	  { DONE,
-	    RESERVATION(
-		    "\"type\":\"none\",\"keys\":[{\"key\":\"aabbccccbbaa0001\",\"registrations\":2},"
-		    "{\"key\":\"000000001a2b0003\",\"registrations\":1}]") },
+	  { DATA("0000001a00000018" OWN OWN "000000001a2b0003") },
 	  PERSIST_DONE,
 	  "  PR generation=0x1a, \t3 registered reservation keys follow:\n"
 	  "    0xaabbccccbbaa0001\n    0xaabbccccbbaa0001\n    0x1a2b0003\n",
-	  "{\"action\":\"verify\",\"map\":\"data\"}" },
-	{ "an unregistered node can read an empty key list",
+	  "5e00" },
+	{ "an empty key list",
 	  "--in --read-keys data",
-	  { FAILS("126"), RESERVATION("\"type\":\"none\",\"keys\":[]") },
+	  { DATA("0000001a00000000") },
 	  PERSIST_DONE,
 	  "  PR generation=0x1a, \t0 registered reservation key.\n",
-	  "verify" },
+	  "5e00" },
 	{ "a reservation that one node holds",
 	  "-i -r data",
-	  { DONE, RESERVATION("\"type\":\"write-exclusive-registrants\",\"holder\":\"" OWN "\"") },
+	  { DATA("0000001a00000010" OWN "0000000000050000") },
 	  PERSIST_DONE,
 	  "  PR generation=0x1a, Reservation follows:\n   Key = 0xaabbccccbbaa0001\n"
 	  "  scope = LU_SCOPE, type = Write Exclusive, registrants only\n",
-	  "verify" },
+	  "5e01" },
 	{ "an all registrants reservation",
 	  "-i -r data",
-	  { DONE, RESERVATION("\"type\":\"write-exclusive-all-registrants\",\"holder\":\"\"") },
+	  { DATA("0000001a00000010" NO_KEY "0000000000070000") },
 	  PERSIST_DONE,
 	  "  PR generation=0x1a, Reservation follows:\n   Key = 0x0\n"
 	  "  scope = LU_SCOPE, type = Write Exclusive, all registrants\n",
-	  "verify" },
+	  "5e01" },
 	{ "no reservation",
 	  "-ir data",
-	  { DONE, RESERVATION("\"type\":\"none\",\"holder\":\"\"") },
+	  { DATA("0000001a00000000") },
 	  PERSIST_DONE,
 	  "  PR generation=0x1a, there is NO reservation held \n",
-	  "verify" },
+	  "5e01" },
 	{ "unreadable keys are an error, not an empty list",
 	  "-i -k data",
-	  { FAILS("61") },
+	  { REFUSED("61") },
 	  PERSIST_NOT_READY,
 	  "",
-	  "verify" },
+	  "5e00" },
 	{ "a reservation that was not read is not \"none\"",
 	  "-i -r data",
-	  { DONE, RESERVATION("\"type\":\"\",\"holder\":\"\"") },
+	  { SENSE("02", "0400") },
 	  PERSIST_NOT_READY,
 	  "",
-	  "verify" },
+	  "5e01" },
 	{ "a file that is not a device", "-i -k /dev/null", { { 0 } }, PERSIST_NO_FILE, "", "" },
 	{ "both --in and --out", "-i -o -k data", { { 0 } }, PERSIST_SYNTAX, "", "" },
 	{ "no service action", "-i data", { { 0 } }, PERSIST_SYNTAX, "", "" },
@@ -245,11 +191,7 @@ static const struct row rows[] = {
 static void check_row(void **state)
 {
 	const struct row *row = *state;
-	struct fake_reply replies[FAKE_REPLIES_MAX] = { row->replies[0],
-							row->replies[1].call ? row->replies[1]
-									     : row->replies[0],
-							MODE("cluster") };
-	struct fake_pathd *daemon = fake_pathd_start(replies);
+	struct fake_pathd *daemon = fake_pathd_start(row->replies);
 	char *line = strdup(row->line);
 	char *words[16] = { "mpathpersist" };
 	char *text = NULL;
@@ -271,6 +213,7 @@ static void check_row(void **state)
 	assert_string_equal(text, row->out);
 	assert_int_equal(status, row->status);
 	assert_true(*row->calls ? strstr(calls, row->calls) != NULL : *calls == '\0');
+	assert_null(strstr(calls, "as_node"));
 	assert_int_equal(*errors_text == '\0', status == PERSIST_DONE);
 	free(calls);
 	free(errors_text);

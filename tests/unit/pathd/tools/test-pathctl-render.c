@@ -417,8 +417,8 @@ static void renamed_states_are_printed_with_new_names(void **state)
 	      "\"object\":\"m\",\"from\":\"unregistered\",\"to\":\"joined\",\"text\":\"t\"}",
 	      false,
 	      "2023-11-14 22:13:20.123  info     reservation m: unregistered -> joined: t\n");
-	check(pr_print_problems, "{\"reservations\":[{\"map\":\"m\",\"state\":\"duplicate-id\"}]}",
-	      false, "m  duplicate-id\n");
+	check(pr_print_problems, "{\"reservations\":[{\"map\":\"m\",\"state\":\"unregistered\"}]}",
+	      false, "m  unregistered\n");
 	check(print_path_states, "{\"paths\":[{\"state\":\"awaiting-key\"}]}", false,
 	      "STATE\nawaiting-key\n");
 }

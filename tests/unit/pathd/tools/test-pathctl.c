@@ -229,10 +229,8 @@ static const struct call_row call_rows[] = {
 	  CALL("SetPolicy", "\"paths\":[{\"path\":\"0:1\",\"weight\":1},{\"path\":\"0:1\","
 			    "\"weight\":2}],\"map\":\"data\",\"policy\":\"5\",\"merge\":true") },
 	{ "policy set data default", CALL("ResetPolicy", "\"map\":\"data\"") },
-	{ "pr status", CALL("ListReservations", "") },
 	{ "pr verify data --quick", CALL("ListReservations", "\"map\":\"data\"") },
 	{ "pr verify --quick --all", CALL("ListReservations", "") },
-	{ "pr fences data", CALL("ListFences", "\"map\":\"data\"") },
 	{ "node set --cluster-id aa:bb:cc:cc:bb:aa",
 	  CALL("SetNodeIds", "\"cluster_id\":\"aa:bb:cc:cc:bb:aa\"") },
 	{ "node set --node-id 0x10", CALL("SetNodeIds", "\"node_id\":16") },
@@ -240,9 +238,6 @@ static const struct call_row call_rows[] = {
 	{ "node set --name iqn.b", CALL("SetNodeName", "\"name\":\"iqn.b\"") },
 	{ "node set --no-target-secret", BARE("SetTargetSecret") },
 	{ "stats data", CALL("GetStats", "\"map\":\"data\"") },
-	{ "scsi data reserve", CALL("ScsiCommand", "\"map\":\"data\",\"cdb\":\"160000000000\","
-						   "\"data_in_bytes\":0") },
-	{ "scsi data reset", CALL("ScsiCommand", "\"map\":\"data\",\"data_in_bytes\":0") },
 	{ "scsi --force data cdb 2f000000000000000100",
 	  CALL("ScsiCommand", "\"map\":\"data\",\"cdb\":\"2f000000000000000100\","
 			      "\"data_in_bytes\":16384,\"force\":true") },
@@ -251,41 +246,6 @@ static const struct call_row call_rows[] = {
 	  "{\"method\":\"org.pathd.Subscribe\",\"parameters\":{\"nouns\":[\"map\"],\"after\":0},"
 	  "\"more\":true}" },
 };
-
-/* Like call_rows, but the daemon replies with a successful result for one map. */
-static const struct call_row change_rows[] = {
-	{ "pr join data", CALL("ChangeReservation", "\"map\":\"data\",\"action\":\"join\"") },
-	{ "pr leave --all", CALL("ChangeReservation", "\"action\":\"leave\"") },
-	{ "pr unfence data --force",
-	  CALL("ChangeReservation", "\"map\":\"data\",\"action\":\"unfence\",\"force\":true") },
-	{ "pr reserve data --type WERO",
-	  CALL("ChangeReservation", "\"type\":\"WERO\",\"map\":\"data\",\"action\":\"reserve\"") },
-	{ "pr release data", CALL("ChangeReservation", "\"map\":\"data\",\"action\":\"release\"") },
-	{ "pr preempt aabbccccbbaa0002 data",
-	  CALL("ChangeReservation",
-	       "\"key\":\"aabbccccbbaa0002\",\"map\":\"data\",\"action\":\"preempt\"") },
-	{ "pr fence 2 --all", CALL("ChangeReservation", "\"node\":2,\"action\":\"fence\"") },
-	{ "pr clear data --force",
-	  CALL("ChangeReservation", "\"map\":\"data\",\"action\":\"clear\",\"force\":true") },
-	{ "pr rekey --all", CALL("ChangeReservation", "\"action\":\"rekey\"") },
-	{ "pr verify data", CALL("ChangeReservation", "\"map\":\"data\",\"action\":\"verify\"") },
-};
-
-static void check_change(void **state)
-{
-	const struct call_row *row = *state;
-	struct daemon daemon;
-	struct run run;
-
-	daemon_start(&daemon, "{\"parameters\":{\"results\":[{\"what\":\"data\",\"ok\":true,"
-			      "\"detail\":\"done\"}]}}\0");
-	run = run_line(row->line, daemon.path);
-	daemon_stop(&daemon);
-	assert_string_equal(daemon.call, row->call);
-	assert_int_equal(run.status, STATUS_DONE);
-	assert_string_equal(run.out, "data: done\n");
-	run_free(&run);
-}
 
 static void check_call(void **state)
 {
@@ -316,10 +276,8 @@ struct exit_row {
 #define STATES(first, second)                                                         \
 	"{\"parameters\":{\"reservations\":[{\"map\":\"a\",\"state\":\"" first "\"}," \
 	"{\"map\":\"b\",\"state\":\"" second "\",\"reason\":\"why\"}]}}\0"
-#define RESULT(name, code)                                                                       \
-	"{\"what\":\"" name "\",\"ok\":false,\"fault\":{\"what\":\"" name "\",\"reason\":\"r\"," \
-	"\"hint\":\"h\",\"code\":" code "}}"
-#define FAILED(codes) "{\"parameters\":{\"results\":[" codes "]}}\0"
+#define REMOVED(word, hint) \
+	"pathctl: '" word "' has been removed from `pathctl pr`\nhint: " hint "\n"
 
 #define SCSI(status, sense, data) \
 	"{\"parameters\":{\"status\":" status ",\"sense\":\"" sense "\",\"data\":\"" data "\"}}\0"
@@ -348,64 +306,34 @@ static const struct exit_row exit_rows[] = {
 	  "" },
 	{ "scsi cdb prints the data in hexadecimal", "scsi a cdb 120000000400",
 	  SCSI("0", "", "0000065b"), STATUS_DONE, "00 00 06 5b\n", "" },
-	{ "a reservation conflict", "scsi a reserve", SCSI("24", "", ""), STATUS_CONFLICT, "",
-	  "pathctl: reservation conflict\n" },
-	{ "a busy LUN", "scsi a reserve", SCSI("8", "", ""), STATUS_FAILED, "",
+	{ "a reservation conflict", "scsi a cdb 000000000000", SCSI("24", "", ""), STATUS_CONFLICT,
+	  "", "pathctl: reservation conflict\n" },
+	{ "a busy LUN", "scsi a cdb 000000000000", SCSI("8", "", ""), STATUS_FAILED, "",
 	  "pathctl: the LUN is busy\nhint: retry the command\n" },
 	{ "joined and off maps succeed", "pr verify --quick --all", STATES("joined", "off"),
 	  STATUS_DONE, "", "" },
-	{ "a deliberately unregistered map succeeds", "pr verify --quick",
-	  STATES("joined", "unregistered"), STATUS_DONE, "", "" },
-	{ "fenced on one map", "pr verify --quick b", STATES("joined", "fenced"), STATUS_FENCED,
-	  "b  fenced (why)\n", "" },
-	{ "fenced is worse than lost", "pr verify --quick a", STATES("fenced", "lost"),
-	  STATUS_FENCED, "a  fenced\nb  lost (why)\n", "" },
-	{ "lost is worse than foreign", "pr verify --quick", STATES("foreign", "lost"), STATUS_LOST,
-	  "a  foreign\nb  lost (why)\n", "" },
-	{ "duplicate-id has the same exit status as foreign", "pr verify --quick",
-	  STATES("unknown", "duplicate-id"), STATUS_FOREIGN, "a  unknown\nb  duplicate-id (why)\n",
-	  "" },
-	{ "unknown is not fenced", "pr verify --quick", STATES("blocked", "unknown"),
-	  STATUS_UNKNOWN, "a  blocked\nb  unknown (why)\n", "" },
-	{ "not yet registered is unknown", "pr verify --quick", STATES("joined", "joining"),
-	  STATUS_UNKNOWN, "b  joining (why)\n", "" },
-	{ "blocked is worse than unsupported", "pr verify --quick",
-	  STATES("blocked", "unsupported"), STATUS_CONFLICT, "a  blocked\nb  unsupported (why)\n",
+	{ "a cluster disk without a key fails", "pr verify --quick",
+	  STATES("joined", "unregistered"), STATUS_LOST, "b  unregistered (why)\n", "" },
+	{ "fenced is worse than unregistered", "pr verify --quick a",
+	  STATES("fenced", "unregistered"), STATUS_FENCED, "a  fenced\nb  unregistered (why)\n",
 	  "" },
 	{ "a state of a newer daemon is unknown", "pr verify --quick", STATES("joined", "dancing"),
 	  STATUS_UNKNOWN, "b  dancing (why)\n", "" },
-	{ "pr status of one map fails if it does not use reservations", "pr status a",
-	  "{\"parameters\":{\"reservations\":[{\"map\":\"a\",\"state\":\"off\"}]}}\0",
-	  STATUS_UNSUPPORTED, "a  reservations not in use\n", "" },
-	{ "pr keys of one map fails if the node is unregistered", "pr keys a",
-	  "{\"parameters\":{\"reservations\":[{\"map\":\"a\",\"state\":\"unregistered\",\"generation\":1}]}}\0",
-	  STATUS_LOST, "no keys\n", "" },
-	{ "a map missing from the reply is unknown", "pr status a",
-	  "{\"parameters\":{\"reservations\":[]}}\0", STATUS_UNKNOWN, "no maps\n", "" },
-	{ "a lost fence race", "pr fence 2 --all", FAILED(RESULT("a", "126")), STATUS_LOST, "",
-	  "pathctl: a: r\nhint: h\n" },
-	{ "an error is worse than unknown", "pr join --all",
-	  FAILED(RESULT("a", "61") "," RESULT("b", "5")), STATUS_FAILED, "",
-	  "pathctl: a: r\nhint: h\npathctl: b: r\n" },
-	{ "a LUN of another cluster", "pr join --all", FAILED(RESULT("a", "129")), STATUS_FOREIGN,
-	  "", "pathctl: a: r\nhint: h\n" },
-	{ "a conflict", "pr reserve a", FAILED(RESULT("a", "52")), STATUS_CONFLICT, "",
-	  "pathctl: a: r\nhint: h\n" },
-	{ "a fence without any map fails", "pr fence 2 --all",
-	  "{\"parameters\":{\"results\":[]}}\0", STATUS_FAILED, "",
-	  "pathctl: no map uses persistent reservations; nothing was done\n"
-	  "hint: `pathctl pr status` shows the reservation state of each map\n" },
-	{ "whole request refused: fenced", "pr join a",
-	  "{\"error\":\"org.pathd.Failed\",\"parameters\":{\"what\":\"a\",\"reason\":\"r\","
-	  "\"hint\":\"h\",\"code\":128}}\0",
-	  STATUS_FENCED, "", "pathctl: a: r\nhint: h\n" },
-	{ "whole request refused: reservations not in use", "pr join a",
-	  "{\"error\":\"org.pathd.NotSupported\",\"parameters\":{\"what\":\"a\",\"reason\":\"r\","
-	  "\"hint\":\"h\"}}\0",
-	  STATUS_UNSUPPORTED, "", "pathctl: a: r\nhint: h\n" },
-	{ "a closed connection during a fence is unknown", "pr fence 2 --all", NULL, STATUS_UNKNOWN,
-	  "",
-	  "pathctl: pathd closed the connection\nhint: run `pathctl doctor` to diagnose the daemon\n" },
+	{ "a node that must reboot has status 3", "pr verify --quick",
+	  "{\"parameters\":{\"reboot_reason\":\"r\"}}\0", STATUS_FENCED, "",
+	  "pathctl: r\nhint: after the reboot, run `pathctl pr unfence`\n" },
+	{ "pr fences names its replacement", "pr fences", NULL, STATUS_USAGE, "",
+	  REMOVED("fences", "the journal has each fence; `pathctl pr status` shows the keys") },
+	{ "so does pr retire", "pr retire a", NULL, STATUS_USAGE, "",
+	  REMOVED("retire", "use `pathctl pr leave MAP`") },
+	{ "so does pr reserve", "pr reserve a", NULL, STATUS_USAGE, "",
+	  REMOVED("reserve", "`pathctl pr unfence` reserves without waiting for other nodes") },
+	{ "so does pr release", "pr release a", NULL, STATUS_USAGE, "",
+	  REMOVED("release", "use `pathctl pr leave MAP` on every node") },
+	{ "so does pr rekey", "pr rekey --all", NULL, STATUS_USAGE, "",
+	  REMOVED("rekey", "run `pathctl pr leave --all`, change the IDs, and join again") },
+	{ "so does --arbiter", "pr join a --arbiter", NULL, STATUS_USAGE, "",
+	  REMOVED("--arbiter", "fences need no arbiter; run `pathctl pr join MAP` on every node") },
 	{ "a node with its ids", "node show",
 	  "{\"parameters\":{\"name\":\"iqn.a\",\"cluster_id\":\"aabbccccbbaa\",\"key\":\"\"}}\0",
 	  STATUS_DONE,
@@ -650,7 +578,6 @@ int main(void)
 		cmocka_unit_test(terminal_width_and_no_color_are_honoured),
 		cmocka_unit_test(secrets_are_read_from_files),
 	};
-	struct CMUnitTest changes[ARRAY_SIZE(change_rows)] = { 0 };
 	struct CMUnitTest tests[ARRAY_SIZE(call_rows) + ARRAY_SIZE(exit_rows)] = { 0 };
 	int failed = cmocka_run_group_tests_name("pathctl", single, NULL, NULL);
 
@@ -666,12 +593,6 @@ int main(void)
 		test->test_func = check_exit;
 		test->initial_state = (void *)&exit_rows[i];
 	}
-	for (size_t i = 0; i < ARRAY_SIZE(change_rows); i++) {
-		changes[i].name = change_rows[i].line;
-		changes[i].test_func = check_change;
-		changes[i].initial_state = (void *)&change_rows[i];
-	}
-	failed += cmocka_run_group_tests_name("pathctl pr", changes, NULL, NULL);
 	failed += cmocka_run_group_tests_name("pathctl tables", tests, NULL, NULL);
 	return failed;
 }

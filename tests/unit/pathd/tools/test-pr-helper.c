@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <json-c/json.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -26,56 +25,6 @@
 #include "fake-pathd.h"
 #include "cluster/pr-helper/request.h"
 #include "cluster/pr-helper/serve.h"
-
-#define OWN 0xaabbccccbbaa0001
-
-/* ---- PERSISTENT RESERVE OUT ---- */
-
-struct out_row {
-	const char *name;
-	uint8_t action;
-	uint8_t scope_type;
-	uint8_t flags;
-	size_t length;
-	uint32_t sense; /* 0: accepted */
-};
-
-static const struct out_row out_rows[] = {
-	{ "register", 0, 0, 0, 24, 0 },
-	{ "register and ignore", 6, 0x05, 0, 24, 0 },
-	{ "register and move", 7, 0, 0, 24, 0x052400 },
-	{ "a scope other than LU_SCOPE is rejected", 1, 0x15, 0, 24, 0x052400 },
-	{ "no parameter list", 0, 0, 0, 0, 0x051a00 },
-	{ "a truncated parameter list is rejected", 0, 0, 0, 23, 0x051a00 },
-	{ "SPEC_I_PT is rejected", 0, 0, 0x08, 24, 0x052600 },
-	{ "APTPL is rejected", 0, 0, 0x01, 24, 0x052600 },
-};
-
-static void check_out(void **state)
-{
-	const struct out_row *row = *state;
-	const uint8_t cdb[PR_CDB_BYTES] = { 0x5f, row->action, row->scope_type };
-	uint8_t parameters[24] = { [20] = row->flags };
-	struct pr_reply reply = { 0 };
-	struct pr_out out;
-
-	put_be64(parameters, 1);
-	put_be64(parameters + 8, OWN);
-	if (row->sense == 0) {
-		assert_int_equal(pr_out_decode(cdb, parameters, row->length, &out, &reply), 0);
-		assert_int_equal(out.action, row->action);
-		assert_int_equal(out.key, 1);
-		assert_true(out.service_key == OWN);
-		assert_int_equal(out.type, row->scope_type & 0x0f);
-		return;
-	}
-	assert_int_equal(pr_out_decode(cdb, parameters, row->length, &out, &reply), -EINVAL);
-	assert_int_equal(reply.status, 0x02);
-	assert_int_equal(reply.sense[0], 0x70);
-	assert_int_equal(reply.sense[2], row->sense >> 16);
-	assert_int_equal(reply.sense[12], row->sense >> 8 & 0xff);
-	assert_int_equal(reply.sense[13], row->sense & 0xff);
-}
 
 static void errno_maps_to_scsi_status(void **state)
 {
@@ -101,65 +50,6 @@ static void errno_maps_to_scsi_status(void **state)
 		assert_int_equal(reply.status, rows[i].status);
 		assert_int_equal(reply.sense[2], rows[i].sense_key);
 	}
-}
-
-/* ---- PERSISTENT RESERVE IN ---- */
-
-static void read_keys_lists_each_registration(void **state)
-{
-	struct json_object *reservation = json_tokener_parse(
-		"{\"generation\":7,\"keys\":[{\"key\":\"aabbccccbbaa0001\",\"registrations\":2},"
-		"{\"key\":\"aabbccccbbaa0002\",\"registrations\":2000}]}");
-	struct pr_reply reply = { 0 };
-
-	pr_reply_keys(&reply, reservation, 24);
-	assert_int_equal(reply.status, 0);
-	assert_int_equal(reply.length, 24);
-	assert_int_equal(get_be32(reply.data), 7);
-	/* The header has the full length, so that the guest retries with a larger buffer. */
-	assert_int_equal(get_be32(reply.data + 4), 2002 * 8);
-	assert_true(get_be64(reply.data + 8) == OWN && get_be64(reply.data + 16) == OWN);
-	pr_reply_keys(&reply, reservation, PR_DATA_MAX);
-	assert_int_equal(reply.length, PR_DATA_MAX);
-	assert_true(get_be64(reply.data + PR_DATA_MAX - 8) == OWN + 1);
-	json_object_put(reservation);
-}
-
-static void read_reservation_returns_holder_and_type(void **state)
-{
-	struct json_object *held = json_tokener_parse(
-		"{\"generation\":7,\"type\":\"write-exclusive-registrants\","
-		"\"holder\":\"aabbccccbbaa0001\"}");
-	struct json_object *none =
-		json_tokener_parse("{\"generation\":7,\"type\":\"none\",\"holder\":\"\"}");
-	struct scsi_pr_reservation out;
-	struct pr_reply reply = { 0 };
-
-	pr_reply_reservation(&reply, held, 255);
-	assert_int_equal(reply.length, 24);
-	assert_int_equal(scsi_pr_reservation_decode(reply.data, reply.length, &out), 0);
-	assert_int_equal(out.type, SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS);
-	assert_true(out.key == OWN && out.generation == 7);
-	pr_reply_reservation(&reply, none, 255);
-	assert_int_equal(reply.length, 8);
-	assert_int_equal(scsi_pr_reservation_decode(reply.data, reply.length, &out), 0);
-	assert_int_equal(out.type, SCSI_PR_TYPE_NONE);
-	json_object_put(held);
-	json_object_put(none);
-}
-
-static void capabilities_are_limited_to_what_pathd_supports(void **state)
-{
-	/* LIO's response, which has more capabilities than the helper passes on. */
-	static const uint8_t from_target[] = { 0x00, 0x08, 0x1d, 0x90, 0xea, 0x01, 0x00, 0x00 };
-	static const uint8_t expected[] = { 0x00, 0x08, 0x00, 0x80, 0xe0, 0x01, 0x00, 0x00 };
-	struct pr_reply reply = { 0 };
-
-	pr_reply_capabilities(&reply, from_target, sizeof(from_target), 255);
-	assert_int_equal(reply.length, 8);
-	assert_memory_equal(reply.data, expected, 8);
-	pr_reply_capabilities(&reply, from_target, 3, 255);
-	assert_int_equal(reply.status, 0x02);
 }
 
 /* ---- the connection ---- */
@@ -276,23 +166,11 @@ static void check_protocol(void **state)
 		"ListMaps", "{\"parameters\":{\"maps\":[{\"name\":\"data\",\"device\":\"" device \
 			    "\"}]}}"                                                             \
 	}
-#define NODE                                                                 \
-	{                                                                    \
-		"GetNode", "{\"parameters\":{\"key\":\"aabbccccbbaa0001\"}}" \
-	}
-#define DONE                                                               \
-	{                                                                  \
-		"Change", "{\"parameters\":{\"results\":[{\"ok\":true}]}}" \
-	}
-
-#define MODE(mode)                                                                 \
-	{                                                                          \
-		"GetMap", "{\"parameters\":{\"map\":{\"key_mode\":\"" mode "\"}}}" \
-	}
-#define CLUSTER_DISK MAPS("loop0"), MODE("cluster")
-#define NO_ARBITER                                                                        \
-	{                                                                                 \
-		"ListMembers", "{\"error\":\"org.pathd.NotSupported\",\"parameters\":{}}" \
+#define REFUSED(code)                                                                                      \
+	{                                                                                                  \
+		"ScsiCommand",                                                                             \
+			"{\"error\":\"org.pathd.Failed\",\"parameters\":{\"reason\":\"no\",\"code\":" code \
+			"}}"                                                                               \
 	}
 
 struct end_to_end_row {
@@ -303,87 +181,45 @@ struct end_to_end_row {
 	uint8_t status;
 	uint32_t length;   /* expected data length */
 	const char *calls; /* substring of the daemon calls */
-	uint64_t key;      /* the RESERVATION KEY field */
 };
 
 static const struct end_to_end_row end_to_end_rows[] = {
 	{ "a guest registers its own key",
-	  { MAPS("loop0"), MODE("none"), { "ScsiCommand", "{\"parameters\":{\"status\":0}}" } },
+	  { MAPS("loop0"), { "ScsiCommand", "{\"parameters\":{\"status\":0}}" } },
 	  { 0x5f, 0, [8] = 24 },
 	  0x123abc,
 	  SCSI_GOOD,
 	  0,
-	  "0000000000123abc",
-	  0 },
+	  "0000000000123abc" },
 	{ "a failed read returns no data",
-	  { MAPS("loop0"),
-	    MODE("none"),
-	    { "ScsiCommand", "{\"parameters\":{\"status\":2,\"data\":\"0123\"}}" } },
+	  { MAPS("loop0"), { "ScsiCommand", "{\"parameters\":{\"status\":2,\"data\":\"0123\"}}" } },
 	  { 0x5e, 0, [8] = 24 },
 	  0,
 	  SCSI_CHECK_CONDITION,
 	  0,
-	  "ScsiCommand",
-	  0 },
-	{ "a guest registers the host's key",
-	  { CLUSTER_DISK, NODE, DONE },
-	  { 0x5f, 0, [8] = 24 },
-	  OWN,
-	  SCSI_GOOD,
-	  0,
-	  "{\"action\":\"join\",\"map\":\"data\"}",
-	  0 },
-	{ "a guest's own key is rejected on a cluster disk",
-	  { CLUSTER_DISK, NODE },
+	  "ScsiCommand" },
+	{ "a guest cannot change the keys of a cluster disk",
+	  { MAPS("loop0"), REFUSED("22") },
 	  { 0x5f, 0, [8] = 24 },
 	  0x123abc,
 	  SCSI_CHECK_CONDITION,
 	  0,
-	  "GetNode",
-	  0 },
-	{ "PREEMPT without the host's key is a conflict",
-	  { CLUSTER_DISK, NODE },
-	  { 0x5f, 4, 5, [8] = 24 },
-	  OWN + 1,
-	  SCSI_RESERVATION_CONFLICT,
-	  0,
-	  "GetNode",
-	  0 },
-	{ "with an arbiter, a guest cannot fence another host",
-	  { CLUSTER_DISK, NODE, { "ListMembers", "{\"parameters\":{}}" }, DONE },
-	  { 0x5f, 5, 5, [8] = 24 },
-	  OWN + 1,
-	  SCSI_CHECK_CONDITION,
-	  0,
-	  "ListMembers",
-	  OWN },
-	{ "without an arbiter, a guest fences another host on its LUN",
-	  { CLUSTER_DISK, NODE, NO_ARBITER, DONE },
-	  { 0x5f, 5, 5, [8] = 24 },
-	  OWN + 1,
-	  SCSI_GOOD,
-	  0,
-	  "\"action\":\"fence\"",
-	  OWN },
+	  "ScsiCommand" },
 	{ "a guest reads the keys",
-	  { CLUSTER_DISK,
-	    DONE,
-	    { "List", "{\"parameters\":{\"reservations\":[{\"generation\":1,\"type\":\"none\","
-		      "\"keys\":[{\"key\":\"1\",\"registrations\":2}]}]}}" } },
+	  { MAPS("loop0"),
+	    { "ScsiCommand", "{\"parameters\":{\"status\":0,\"data\":\"0000000100000000\"}}" } },
 	  { 0x5e, 0, [7] = 0x20 },
 	  0,
 	  SCSI_GOOD,
-	  24,
-	  "{\"action\":\"verify\",\"map\":\"data\"}",
-	  0 },
+	  8,
+	  "5e00" },
 	{ "a disk that pathd does not manage is rejected",
 	  { MAPS("dm-3") },
 	  { 0x5e, 0, [7] = 0x20 },
 	  0,
 	  SCSI_CHECK_CONDITION,
 	  0,
-	  "ListMaps",
-	  0 },
+	  "ListMaps" },
 };
 
 static void check_end_to_end(void **state)
@@ -401,7 +237,6 @@ static void check_end_to_end(void **state)
 	if (access(DEVICE, R_OK | W_OK) < 0)
 		skip();
 	daemon = fake_pathd_start(row->replies);
-	put_be64(parameters, row->key);
 	put_be64(parameters + 8, row->service_key);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends), 0);
 	server.connection = ends[1];
@@ -420,7 +255,8 @@ static void check_end_to_end(void **state)
 	assert_non_null(strstr(calls, row->calls));
 	/* The helper logs a reason for each command that it rejects itself. */
 	assert_int_equal(*server.errors == '\0',
-			 row->status == SCSI_GOOD || strstr(calls, "ScsiCommand"));
+			 row->replies[1].call && !strstr(row->replies[1].reply, "error"));
+	assert_null(strstr(calls, "as_node"));
 	free(server.errors);
 	free(calls);
 	close(ends[0]);
@@ -435,17 +271,11 @@ static void add(struct CMUnitTest *test, const char *name, void (*run)(void **),
 
 int main(void)
 {
-	struct CMUnitTest tests[4 + ARRAY_SIZE(out_rows) + ARRAY_SIZE(protocol_rows) +
-				ARRAY_SIZE(end_to_end_rows)] = {
+	struct CMUnitTest tests[1 + ARRAY_SIZE(protocol_rows) + ARRAY_SIZE(end_to_end_rows)] = {
 		cmocka_unit_test(errno_maps_to_scsi_status),
-		cmocka_unit_test(read_keys_lists_each_registration),
-		cmocka_unit_test(read_reservation_returns_holder_and_type),
-		cmocka_unit_test(capabilities_are_limited_to_what_pathd_supports),
 	};
-	struct CMUnitTest *next = tests + 4;
+	struct CMUnitTest *next = tests + 1;
 
-	for (size_t i = 0; i < ARRAY_SIZE(out_rows); i++)
-		add(next++, out_rows[i].name, check_out, &out_rows[i]);
 	for (size_t i = 0; i < ARRAY_SIZE(protocol_rows); i++)
 		add(next++, protocol_rows[i].name, check_protocol, &protocol_rows[i]);
 	for (size_t i = 0; i < ARRAY_SIZE(end_to_end_rows); i++)

@@ -1,0 +1,192 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Upgrades a cluster with an arbiter from an earlier commit (build_previous in tests/lib/build.sh), on LIO with
+# explicit ACLs. Nodes a and e are members. Node b was fenced and has rebooted, node c was fenced and must
+# reboot, and node d is fenced while it has no daemon. Usage: upgrade-nodes.sh COMMIT
+kernel_virtual_time=yes
+. "$(dirname "$0")/../lib.sh" "$@"
+. "$kernel_lib/reservations.sh"
+
+new=$scenario_build old=$PATHD_TEST_BUILD/previous/$1
+if [ ! -x "$old/pathd/pathd" ]; then
+	echo "skip upgrade-nodes: $old is missing; tests/run builds it"
+	exit
+fi
+traffic_iops=4
+node_list=1=a,2=b,3=c,4=d,5=e
+declare -A id=([a]=1 [b]=2 [c]=3 [d]=4 [e]=5)
+# The configuration keeps its obsolete lines. Only it makes the arbiter a cluster disk.
+settings=('use = yes' "arbiter = $(lio_wwid a1)" 'abort = reset' 'aptpl = yes')
+
+from() { local scenario_build=$1 && "${@:2}"; } # BUILD COMMAND…: uses the programs of that build
+# Loads the APTPL records that LIO has saved, as targetcli does.
+array_start() {
+	local disk line record k node lun acl
+	for k in 1 2; do fault refuse on $k; done
+	for disk in a1 one; do
+		lio_disk $disk 64
+		[ -f "/etc/target/pr/aptpl_serial-$disk" ] || continue
+		while read -r line; do
+			case $line in
+			PR_REG_START*) record='' ;;
+			PR_REG_END*) echo -n "${record%,}" >"$lio/core/fileio_0/$disk/pr/res_aptpl_metadata" ;;
+			*) record+=$line, ;;
+			esac
+		done < <(perl -0 -ne 'chomp; print; exit' "/etc/target/pr/aptpl_serial-$disk")
+	done
+	lio_target "$iqn" 2 a1 one
+	for k in 1 2; do
+		lio_set $k attrib/generate_node_acls 0
+		for node in "${!id[@]}"; do
+			for lun in 0 1; do
+				acl=$(lio_tpg $k)/acls/iqn.2026-01.org.example:$node/lun_$lun
+				mkdir -p "$acl" && ln -s "$(lio_tpg $k)/lun/lun_$lun" "$acl/lun"
+			done
+		done
+	done
+	for k in 1 2; do fault refuse off $k; done
+}
+array_stop() {
+	local k
+	for k in 1 2; do fault refuse on $k && fault disabled on $k; done
+	rm "$lio"/iscsi/*/tpgt_*/acls/*/lun_*/lun
+	rmdir "$lio"/iscsi/*/tpgt_*/acls/*/lun_* "$lio"/iscsi/*/tpgt_*/acls/*
+	lio_end
+}
+resume_node() { # NODE: starts a stopped node without a reboot
+	local directory=$work/$1
+	[ -f "$directory/boot_id" ] || cat /proc/sys/kernel/random/boot_id >"$directory/boot_id"
+	spawn "$1.log" unshare --mount sh -c 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"' \
+		"$directory/boot_id" "$scenario_build/pathd/pathd" --plane engine --config "$directory/pathd.conf" \
+		--run-dir "$directory/run" --state-dir "$directory/state"
+	printf -v "pid_$1" %s "$spawned"
+	check "node $1 starts" on "$1" wait_until 6 ctl status || exit
+}
+restart_node() { end_node "$1" && resume_node "$1"; } # NODE
+all_are() { at "$1" wait_until 6 has_states "$2" "$2" || { at "$1" pr status; false; }; } # NODE STATE
+all_keys() { echo "$(nodes_with_keys a1), $(nodes_with_keys)"; }
+# The test of a key is a REGISTER, which changes PRGENERATION.
+registered_ports() { sed 's/ PRgen.*//' "$lio"/core/fileio_0/*/pr/res_pr_registered_i_pts | sort; }
+kernel_state() {
+	cat /sys/block/dm-*/{dev,dm/name,dm/uuid}
+	echo /sys/class/iscsi_session/*
+}
+watchdog() { pr verify --quick --all; } # the command of pathd_check, which reboots at status 3
+# Runs the check of the Debian package against the daemon of node a.
+preinst() { # CONFIGURATION [SED-COMMAND]
+	sed "s,/etc/pathd/pathd.conf,$1,; s,--check-config,& --config $work/pathd.conf,; ${2:-}" "$PATHD_SOURCE/debian/pathd.preinst" |
+		PATH=$old/pathd:$old/tools:$PATH sh -s upgrade
+}
+stays_out() { # NODE STATE
+	local keys
+	keys=$(all_keys)
+	check "node $1 logs in" on "$1" wait_until 6 eval '[ "$(sessions_up)" = 2 ]'
+	check "node $1 is $2" all_are "$1" "$2"
+	refused "pr join fails on node $1" 'unfence|reboot|no key' "$([ "$2" = fenced ] && echo 3 || echo 4)" on "$1" pr join --all
+	cannot_write "node $1 cannot write to the arbiter" "$1" a1
+	cannot_write "node $1 cannot write to the other LUN" "$1" one
+	equals "node $1 has registered no key" "$(all_keys)" "$keys"
+}
+must_reboot() { # NODE
+	stays_out "$1" fenced
+	exits "the watchdog reboots node $1" 3 on "$1" watchdog
+	refused "node $1 refuses an unfence before a reboot" 'must reboot' 3 on "$1" pr unfence
+}
+returns() { # NODE
+	check "node $1 is unfenced" on "$1" agent on "$1"
+	check "node $1 can write" on "$1" write_to one
+	check "the watchdog accepts node $1" on "$1" watchdog
+}
+
+network 2
+start_udev
+array_start
+
+# ---- the old version ----
+
+scenario_build=$old
+start_a "${settings[@]}"
+attach
+for node in b c d e; do
+	start_node $node "${id[$node]}" "${settings[@]}"
+	on $node attach
+done
+check "node a joins the other LUN" wait_until 6 pr join "$(lio_wwid one)"
+for node in a b c d e; do check "node $node joins" all_are $node joined || exit; done
+check "node a has its map" wait_until 6 find_map_of one 2 || exit
+settle
+check "node a starts its I/O" start_traffic 900
+
+for node in b c; do
+	check "node $node is fenced" agent off $node
+	check "node $node notices the fence" all_are $node fenced
+done
+reboot_node b
+check "node b waits for an unfence" all_are b unregistered
+end_node d
+check "node d is fenced while it has no daemon" agent off d
+equals "only the members have keys" "$(all_keys)" "1 5, 1 5"
+
+refused "the package requires a value for aptpl" 'aptpl = no' 1 preinst /dev/null 's,/run/pathd/run-state,/dev/null,'
+check "with a value, it accepts the upgrade" preinst "$work/pathd.conf"
+# A package upgrade does not always restart the daemon.
+check "the new watchdog command accepts an old member" from "$new" watchdog
+exits "it reboots an old node that is fenced" 3 from "$new" on c watchdog
+
+# ---- the members are upgraded ----
+
+kernel_before=$(kernel_state) ports_before=$(registered_ports)
+end_pathd
+refused "the package also requires a value while the daemon is stopped" 'aptpl = no' 1 preinst /dev/null
+scenario_build=$new
+start_pathd
+restart_node e
+for node in a e; do
+	check "node $node is still joined" all_are $node joined
+	check "monitor succeeds on node $node" at $node agent monitor
+	check "the watchdog accepts node $node" at $node watchdog
+done
+check "the I/O of node a continues" io_completes
+check "node e can write" on e write_to one
+equals "the maps and sessions of node a are unchanged" "$(kernel_state)" "$kernel_before"
+equals "all registrations are unchanged" "$(registered_ports)" "$ports_before"
+
+# ---- the array restarts after a reconnect, and only converted keys exist ----
+
+power_off e
+fault reset on 1
+check "a session of node a reconnects" wait_until 6 eval 'io_completes && has_active "$map" 2 && has_registered 2'
+fault reset off 1
+array_stop
+array_start
+check "the I/O continues after a restart of the array" wait_until 6 eval 'has_active "$map" 2 && io_completes'
+check "node a is still joined" all_are a joined
+check "node a fences the dead node e" agent off e
+boot_node e
+stays_out e unregistered
+
+# ---- the fenced nodes are upgraded ----
+
+restart_node b
+stays_out b unregistered
+exits "node b need not reboot again" 4 on b watchdog
+restart_node c
+must_reboot c
+resume_node d
+must_reboot d
+restart_node d
+check "a restart of the daemon does not replace the reboot" all_are d fenced
+equals "only node a has keys" "$(all_keys)" "1, 1"
+
+returns b
+returns e
+reboot_node c
+stays_out c unregistered
+returns c
+check "node d is unfenced with --without-reboot" on d pr unfence --without-reboot
+restart_node d
+check "node d stays joined after a restart of the daemon" all_are d joined
+equals "all nodes have keys" "$(all_keys)" "1 2 3 4 5, 1 2 3 4 5"
+for node in a b c d e; do check "monitor succeeds on node $node" at $node agent monitor; done
+stop_traffic "node a has had no I/O error"
+for node in b c d e; do end_node $node; done
