@@ -28,6 +28,7 @@ kernel_sessions_lib = static_library(
     'listen.c',
     'login.c',
     'logout.c',
+    'lookup.c',
     'loss.c',
     'session.c',
     'sessions.c',

@@ -8,7 +8,6 @@
 
 #include "base/cleanup.h"
 #include "util/memory.h"
-#include "util/timer.h"
 
 static void on_timer(struct wheel_timer *timer)
 {
@@ -34,21 +33,6 @@ static void on_timer(struct wheel_timer *timer)
 	}
 }
 
-uint64_t netlink_session_now_ms(const struct netlink_sessions *all)
-{
-	return loop_now_ms(all->event);
-}
-
-void netlink_session_set_timer(struct netlink_session *session, uint64_t at_ms)
-{
-	wheel_set(&session->all->timers, &session->timer, at_ms);
-}
-
-void netlink_session_stop_timer(struct netlink_session *session)
-{
-	wheel_timer_stop(&session->timer);
-}
-
 /* ---- session table ---- */
 
 struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32_t session_id)
@@ -65,23 +49,6 @@ struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32
 	wheel_timer_init(&session->timer, on_timer);
 	all->by_id[session_id] = session;
 	return session;
-}
-
-struct netlink_session *netlink_session_find(const struct netlink_sessions *all,
-					     uint32_t session_id)
-{
-	return session_id < NETLINK_SESSIONS_MAX ? all->by_id[session_id] : NULL;
-}
-
-struct netlink_session *netlink_session_by_sid(const struct netlink_sessions *all, uint32_t sid)
-{
-	struct netlink_session *session;
-
-	hash_for_each(session, &all->by_sid, hash_number(sid), by_sid) {
-		if (session->sid == sid)
-			return session;
-	}
-	return NULL;
 }
 
 void netlink_session_register(struct netlink_session *session, uint32_t sid, uint32_t host)
