@@ -166,14 +166,6 @@ static struct teardown *first_due(struct plane *plane)
 	return NULL;
 }
 
-void kernel_teardown_schedule(struct plane *plane)
-{
-	if (list_empty(&plane->teardowns))
-		return;
-	sd_event_source_set_time(plane->teardown_timer, now_us(plane));
-	sd_event_source_set_enabled(plane->teardown_timer, SD_EVENT_ONESHOT);
-}
-
 /* Teardowns that wait for held I/O are not polled. They are checked when the I/O is released. */
 static void schedule_poll(struct plane *plane)
 {
