@@ -68,24 +68,28 @@ static bool is_retrying(struct kernel_path *path)
 static uint32_t sample_paths(struct round *round, struct dm_map *map)
 {
 	const uint32_t inflight = map->kernel.stats.inflight;
+	const bool holds_io = dm_map_any_path(map, kernel_path_holds_io);
 	uint32_t stalled = 0;
 
 	for (size_t i = 0; i < map->path_count; i++) {
 		struct kernel_path *path = &map->paths[i];
 		struct progress_sample sample;
 		struct block_stats *stats = &path->history.stats;
+		uint32_t waiting;
 
 		if (!path->listed)
 			continue;
 		block_stats_reread(&map->stall.files, i + 1, path->device, stats);
-		sample = sample_of(path->device, stats, map->holds_io && !path->reachable);
+		sample = sample_of(path->device, stats, holds_io && !path->reachable);
 		/* A disk also has requests of other users, and a standby port rejects path checks. */
 		if (inflight == 0)
 			sample.inflight = 0;
 		else if (sample.inflight == 0 &&
 			 sample.completed == path->history.progress.last.completed)
 			sample.inflight = is_retrying(path);
-		stalled += add_sample(round, &path->history.progress, &sample, path->path.path_id);
+		waiting = add_sample(round, &path->history.progress, &sample, path->path.path_id);
+		path->history.stalled = waiting > 0;
+		stalled += waiting;
 	}
 	return MIN_OF(stalled, inflight);
 }
@@ -118,9 +122,12 @@ static void report(struct dm_map *map, struct round *round, bool is_idle)
 	stall->longest_ms = report->stalled > 0 ? report->longest_ms : 0;
 	if (report->longest_ms == 0 && is_idle)
 		return;
-	report->wait = map->outage.no_path ? PLANE_WAIT_PATH
-		       : map->holds_io     ? PLANE_WAIT_DRAIN
-					   : PLANE_WAIT_RESPONSE;
+	if (map->outage.no_path)
+		report->wait = PLANE_WAIT_PATH;
+	else if (dm_map_any_path(map, kernel_path_holds_io))
+		report->wait = PLANE_WAIT_DRAIN;
+	else
+		report->wait = PLANE_WAIT_RESPONSE;
 	if (report->stalled == 0 && stall->all.last.may_requeue)
 		report->wait = PLANE_WAIT_PATH;
 	map->maps->manager_events->map_io_report(map->maps->manager, map->map_id, report);

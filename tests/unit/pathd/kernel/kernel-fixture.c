@@ -560,6 +560,8 @@ int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *faul
 	dm_map_note_paths(map);
 	*given = *map;
 	given->path_count = 0;
+	if (map->path_count > 0)
+		the_fixture->blockage[map->map_id] = map->paths[0].blockage;
 	for (size_t i = 0; i < map->path_count; i++)
 		if (map->paths[i].listed)
 			the_fixture->given_paths[map->map_id][given->path_count++] =

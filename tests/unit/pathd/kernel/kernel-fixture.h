@@ -131,6 +131,7 @@ struct fixture {
 	bool other_is_used;
 	struct dm_maps *maps; /* real map objects and indexes, without the reconciler */
 	struct dm_map given[FIXTURE_MAPS]; /* copies by map_id; ->path_count is that of given_paths */
+	enum path_blockage blockage[FIXTURE_MAPS]; /* of the first path, as last published */
 	struct dm_maps_path given_paths[FIXTURE_MAPS][POLICY_PATHS_MAX];
 	bool has_host[FIXTURE_HOSTS]; /* indexed by session_id; the host is 100 + session_id */
 	uint32_t recovery_timeout_s;  /* of a session when it is adopted */

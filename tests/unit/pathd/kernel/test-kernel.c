@@ -472,18 +472,18 @@ static void drain_is_slow_only_if_it_would_hold_the_path(void **state)
 static void unreachable_session_delays_loads_and_gets_no_commands(void **state)
 {
 	set_liveness(1, ISCSI_LIVENESS_UNRESPONSIVE);
-	assert_false(fixture.given[1].holds_io);
+	assert_int_equal(fixture.blockage[1], PATH_UNRESPONSIVE);
 	assert_false(fixture.actual.sessions[1].unreachable);
 
 	set_liveness(1, ISCSI_LIVENESS_UNREACHABLE);
-	assert_true(fixture.given[1].holds_io);
+	assert_int_equal(fixture.blockage[1], PATH_IO_HELD);
 	assert_true(fixture.actual.sessions[1].unreachable);
 	assert_true(fixture.actual.sessions[1].reads_abandoned);
 	assert_false(fixture.actual.sessions[2].reads_abandoned);
 	assert_false(is_command_sent(1));
 
 	set_liveness(1, ISCSI_LIVENESS_RESPONSIVE);
-	assert_false(fixture.given[1].holds_io);
+	assert_int_equal(fixture.blockage[1], PATH_NOT_BLOCKED);
 	assert_false(fixture.actual.sessions[1].unreachable);
 	assert_true(is_command_sent(1));
 }
@@ -741,15 +741,15 @@ static void held_io_is_released_before_kernel_login(void **state)
 	assert_state();
 }
 
-static void map_has_holds_io_set_until_drain(void **state)
+static void path_is_blocked_until_drain(void **state)
 {
 	fixture.disks[0].writes = true;
 	fixture_down(&fixture, 1, 1);
 	publish(1, 2);
-	assert_true(fixture.given[1].holds_io);
+	assert_int_equal(fixture.blockage[1], PATH_IO_HELD);
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	fixture_turn(&fixture);
-	assert_false(fixture.given[1].holds_io);
+	assert_int_equal(fixture.blockage[1], PATH_NOT_BLOCKED);
 }
 
 static void path_of_a_previous_nexus_is_not_usable(void **state)
@@ -2089,9 +2089,9 @@ static void table_loads_are_deferred_while_a_plain_disk_waits(void **state)
 	add_plain_disk()->hidden_user = true;
 	fixture_down(&fixture, 1, 1);
 	publish(1, 2);
-	assert_true(fixture.given[1].holds_io);
+	assert_int_equal(fixture.blockage[1], PATH_IO_HELD);
 	fixture_up(&fixture, 1, 3);
-	assert_false(fixture.given[1].holds_io);
+	assert_int_equal(fixture.blockage[1], PATH_NOT_BLOCKED);
 }
 
 static void unused_disks_and_other_devices_keep_fast_failover(void **state)
@@ -2232,7 +2232,7 @@ static void destroyed_session_holds_no_io(void **state)
 	fixture_down(&fixture, 1, 1);
 	fixture_gone(&fixture, 1);
 	fixture_turn(&fixture);
-	assert_false(fixture.given[1].holds_io);
+	assert_int_equal(fixture.blockage[1], PATH_NOT_BLOCKED);
 	assert_plain_disk("", 0);
 	fixture_accept_state(&fixture);
 	fixture_run(&fixture, 121000);
@@ -2307,7 +2307,7 @@ int main(void)
 		TEST_WITH_MAP(failure_to_hold_unacked_io_is_reported),
 		TEST_EMPTY(slow_ordered_read_throttles_paths_without_map),
 		TEST_WITH_MAP(held_io_is_released_before_kernel_login),
-		TEST_WITH_MAP(map_has_holds_io_set_until_drain),
+		TEST_WITH_MAP(path_is_blocked_until_drain),
 		TEST_WITH_MAP(path_of_a_previous_nexus_is_not_usable),
 		TEST_WITH_MAP(blocked_map_fails_all_paths_and_does_not_queue),
 		TEST_WITH_MAP(path_is_unavailable_unless_login_is_in_progress),
