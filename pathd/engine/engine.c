@@ -5,7 +5,6 @@
  */
 #include "engine.h"
 
-#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,14 +14,6 @@
 
 #include "base/cleanup.h"
 #include "util/text-file.h"
-
-void *engine_alloc_message(size_t bytes)
-{
-	void *message = calloc(1, bytes);
-
-	assert(message);
-	return message;
-}
 
 static int on_inbox(sd_event_source *source, int fd, uint32_t revents, void *userdata)
 {

@@ -51,14 +51,6 @@ struct plane {
 	struct worker worker;
 };
 
-/**
- * Allocate zeroed memory for a message to the I/O thread; release it with free().
- *
- * Must not fail, because unacknowledged writes may be waiting for the message. The daemon's
- * allocator ensures that; see daemon/allocator.c.
- */
-void *engine_alloc_message(size_t bytes);
-
 /*
  * notice.c: notifications from the I/O thread to the main loop. A notification is dropped if it
  * cannot be allocated. While the main loop is not reading, clients and targets can cause only a
@@ -79,14 +71,14 @@ void engine_notify_deviations(struct worker *worker, const struct link *link, ui
 void engine_notify_async(struct worker *worker, struct link *link, const struct plane_async *async);
 void engine_notify_attention(struct worker *worker, struct link *link, uint64_t lun,
 			     const struct scsi_sense *sense);
+/** Report to the manager that a session's connection has closed. */
+void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexus,
+			 const struct link_down_info *down_info);
 
 /* sessions.c */
 /** Drop the connections that use @interface. */
 void engine_on_carrier_loss(struct link_monitor *monitor, unsigned int interface,
 			    const struct fault *fault);
-/** Report to the manager that a session's connection has closed. */
-void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			 const struct link_down_info *down_info);
 int engine_session_attach(struct plane *plane, const struct plane_session_config *config,
 			  const struct iscsi_negotiated *negotiated, int fd, struct fault *fault);
 void engine_session_retime(struct plane *plane, uint32_t session_id,

@@ -3,7 +3,6 @@
  * The data path of a link: reads, parses and completes all available input, and sends the output
  * once at the end of the pass.
  */
-#include <assert.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -17,23 +16,6 @@
 #define LARGE_IO_STAGING_BYTES (4u << 10) /* a header plus a short response */
 #define DIRECT_IOVECS 16
 #define SEND_IOVECS 1024 /* IOV_MAX */
-
-void link_submit(struct worker *worker, struct link *link, struct link_task *task,
-		 struct iscsi_command *command)
-{
-	int result;
-
-	command->cookie = task;
-	task->lun = command->lun;
-	link->load.inflight++;
-	link->load.inflight_bytes += task->bytes;
-	task->queued_bytes = link->load.inflight_bytes;
-	link->interrupted_tasks += task->interrupted;
-	result = iscsi_session_submit(link->session, command, NULL);
-	assert(result == 0); /* the caller checked for a free slot */
-	(void)result;
-	link_mark_dirty(worker, link);
-}
 
 static void on_task_done(struct worker *worker, struct link *link,
 			 const struct iscsi_task_result *result)

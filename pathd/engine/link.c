@@ -206,30 +206,12 @@ void link_logout(struct worker *worker, struct link *link, uint32_t drain_ms)
 
 /* ---- closed command window ---- */
 
-/*
- * Only sending a command can close the window. So if it is closed at two checks with no command
- * outstanding, it was closed all the time in between.
- */
-static bool is_window_closed(const struct link *link)
-{
-	return link->state == LINK_OPEN && iscsi_session_outstanding(link->session) == 0 &&
-	       iscsi_session_available_slots(link->session) == 0;
-}
-
-void link_watch_window(struct worker *worker, struct link *link)
-{
-	if (link->window_closed_ms != 0 || !is_window_closed(link))
-		return;
-	link->window_closed_ms = worker->clock.now_ms;
-	link_mark_dirty(worker, link);
-}
-
 void link_check_window(struct worker *worker, struct link *link)
 {
 	const uint64_t until_ms = link->window_closed_ms + link->timers.command_timeout_ms;
 	struct fault fault = { 0 };
 
-	if (!is_window_closed(link)) {
+	if (!link_window_is_closed(link)) {
 		link->window_closed_ms = 0;
 	} else if (worker->clock.now_ms < until_ms) {
 		timer_arm_sooner(&worker->timers, &link->timer, until_ms * NS_PER_MS);
@@ -281,19 +263,6 @@ static void return_to_loop(struct worker *worker, struct deferred_free *deferred
 	link->message.run = run_in_loop;
 	link->message.discard = discard;
 	worker_post(worker, &link->message);
-}
-
-void link_note_unacked(struct link *link, uint64_t lun)
-{
-	struct link_unacked_luns *lost = &link->down_info.lost;
-	const size_t known = MIN_OF(lost->count, ARRAY_SIZE(lost->luns));
-
-	for (size_t i = 0; i < known; i++)
-		if (lost->luns[i] == lun)
-			return;
-	if (known < ARRAY_SIZE(lost->luns))
-		lost->luns[known] = lun;
-	lost->count++;
 }
 
 static void recover_tasks(struct worker *worker, struct link *link)

@@ -143,14 +143,6 @@ void link_down(struct worker *worker, struct link *link, enum plane_down reason,
 	       const struct fault *fault);
 /** Like link_down(), for a connection on which a response is overdue. */
 void link_time_out(struct worker *worker, struct link *link, const struct fault *fault);
-/** Record that @lun has an unacknowledged write, which the target may still execute. */
-void link_note_unacked(struct link *link, uint64_t lun);
-/**
- * Start the closed-window timeout if a command is waiting for a slot and none is outstanding.
- * Outstanding commands have their own timeouts. But a target that has responded to all commands and
- * keeps its command window closed would block the waiting ones indefinitely.
- */
-void link_watch_window(struct worker *worker, struct link *link);
 /** Drop the connection if the closed-window timeout has expired. Needs ->window_closed_ms set. */
 void link_check_window(struct worker *worker, struct link *link);
 /** Close all links, after the I/O thread has exited. */
@@ -166,10 +158,6 @@ static inline void link_mark_dirty(struct worker *worker, struct link *link)
 	if (list_empty(&link->dirty_node))
 		list_append(&worker->dirty_links, &link->dirty_node);
 }
-
-/** Submit a command. The session must have a free slot. */
-void link_submit(struct worker *worker, struct link *link, struct link_task *task,
-		 struct iscsi_command *command);
 
 /**
  * Return whether a LUN reset from the manager (plane_command.reset) aborted the command. That is
@@ -204,6 +192,21 @@ static inline struct link *link_of_load(const struct policy_nexus_load *load)
 {
 	return container_of(load, struct link, load);
 }
+
+/* link-tasks.c */
+/** Submit a command. The session must have a free slot. */
+void link_submit(struct worker *worker, struct link *link, struct link_task *task,
+		 struct iscsi_command *command);
+/** Return whether the link is open, has no outstanding command, and still may not send one. */
+bool link_window_is_closed(const struct link *link);
+/**
+ * Start the closed-window timeout if a command is waiting for a slot and none is outstanding.
+ * Outstanding commands have their own timeouts. But a target that has responded to all commands and
+ * keeps its command window closed would block the waiting ones indefinitely.
+ */
+void link_watch_window(struct worker *worker, struct link *link);
+/** Record that @lun has an unacknowledged write, which the target may still execute. */
+void link_note_unacked(struct link *link, uint64_t lun);
 
 /* link-liveness.c */
 /** Read TCP_INFO, and drop or avoid the link if it has made no progress since @since_ms. */

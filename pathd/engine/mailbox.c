@@ -1,10 +1,20 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "mailbox.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
+
+void *engine_alloc_message(size_t bytes)
+{
+	void *message = calloc(1, bytes);
+
+	assert(message);
+	return message;
+}
 
 int mailbox_open(struct mailbox *mailbox)
 {

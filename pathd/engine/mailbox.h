@@ -4,6 +4,7 @@
 
 #include <pthread.h>
 #include <stdbool.h>
+#include <stddef.h>
 
 /** Embedded in a larger struct. Once posted, it belongs to run(). */
 struct message {
@@ -30,6 +31,14 @@ struct mailbox {
 	struct message **last;
 	int fd; /* eventfd: readable when messages are queued */
 };
+
+/**
+ * Allocate zeroed memory for a message to the I/O thread; release it with free().
+ *
+ * Must not fail, because unacknowledged writes may be waiting for the message. The daemon's
+ * allocator ensures that; see daemon/allocator.c.
+ */
+void *engine_alloc_message(size_t bytes);
 
 /** Returns 0 or a negative errno. */
 int mailbox_open(struct mailbox *mailbox);

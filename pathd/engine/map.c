@@ -26,26 +26,17 @@ struct map_message {
 
 /* ---- tables ---- */
 
-static void free_table(struct engine_table *table)
-{
-	if (!table)
-		return;
-	for (size_t i = 0; i < table->path_count; i++)
-		path_counters_put(table->paths[i].counters);
-	free(table);
-}
-
 static void free_table_later(struct rcu_head *head)
 {
 	struct engine_table *table = container_of(head, struct engine_table, rcu);
 
 	map_table_handover(table);
-	free_table(table);
+	engine_table_free(table);
 }
 
 static void free_tablep(struct engine_table **table)
 {
-	free_table(*table);
+	engine_table_free(*table);
 }
 
 /* Returns NULL if the counters of a new path cannot be allocated. */
@@ -144,18 +135,6 @@ static int open_socket(const struct plane *plane, const char *path, struct fault
 }
 
 /* ---- maps ---- */
-
-void engine_map_free(struct engine_map *map)
-{
-	if (!map)
-		return;
-	if (map->service.listener.fd >= 0)
-		close(map->service.listener.fd);
-	free_table(map->table);
-	path_counters_drop_all(map);
-	free(map->socket_path);
-	free(map);
-}
 
 static void free_mapp(struct engine_map **map)
 {

@@ -202,7 +202,7 @@ static inline uint64_t map_no_path_total_ms(const struct worker *worker,
 	       (no_path->all_paths_down ? worker->clock.now_ms - no_path->since_ns / NS_PER_MS : 0);
 }
 
-/* path-counters.c and map.c: the main loop's side */
+/* path-counters.c: the main loop's side */
 struct path_counters *path_counters_find(const struct engine_map *map, uint32_t path_id);
 /** Find or create the path's counters and take a reference. NULL: out of memory. */
 struct path_counters *path_counters_ensure(struct engine_map *map, uint32_t path_id);
@@ -214,7 +214,18 @@ void path_counters_prune(struct engine_map *map);
 void path_counters_drop_all(struct engine_map *map);
 struct path_counters *path_counters_get(struct path_counters *counters);
 void path_counters_put(struct path_counters *counters);
+
+/* map-free.c */
+/** Free @table, which may be NULL, and release its counters. No thread may still read it. */
+void engine_table_free(struct engine_table *table);
+/** Free @map, which may be NULL, in the main loop. The I/O thread must not have it. */
 void engine_map_free(struct engine_map *map);
+/** At the end of this pass, pass @map to the main loop to be freed. */
+void map_return_to_loop(struct worker *worker, struct engine_map *map);
+/**
+ * If the map is removed and has no I/O and no clients left, pass it to the main loop to be freed.
+ */
+void map_reap(struct worker *worker, struct engine_map *map);
 
 /* map-run.c: the I/O thread's side */
 void map_add(struct worker *worker, struct engine_map *map);
@@ -222,12 +233,6 @@ void map_add(struct worker *worker, struct engine_map *map);
 void map_apply_table(struct worker *worker, struct engine_map *map);
 /** Begin removing the map: fail waiting I/O, wait for sent I/O, then let the main loop free it. */
 void map_shut_down(struct worker *worker, struct engine_map *map);
-/** Fail all queued, delayed, held and future I/O with @error. */
-void map_fail_all_io(struct worker *worker, struct engine_map *map, int error);
-/**
- * If the map is removed and has no I/O and no clients left, pass it to the main loop to be freed.
- */
-void map_reap(struct worker *worker, struct engine_map *map);
 /** After the I/O thread has exited, shut down all I/O, links, clients and maps. */
 void maps_stop(struct worker *worker);
 
@@ -272,6 +277,8 @@ void map_on_usable_path(struct worker *worker, struct engine_map *map, bool work
 void map_wait(struct worker *worker, struct io *io);
 void maps_run_waiting(struct worker *worker);
 void map_fail_waiting(struct worker *worker, struct engine_map *map, int error);
+/** Fail all queued, delayed, held and future I/O with @error. */
+void map_fail_all_io(struct worker *worker, struct engine_map *map, int error);
 /**
  * Cancel the waiting I/O of a departed @owner, unless it has been sent before. This is safe because
  * it was never reported as complete.

@@ -156,6 +156,14 @@ static void on_deviations(void *context, struct message *message)
 	free(notice);
 }
 
+void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexus,
+			 const struct link_down_info *end)
+{
+	plane->sessions[session_id]->attached = false;
+	plane->sessions[session_id]->unacked = end->lost;
+	plane->events->session_down(plane->owner, session_id, nexus, end->reason, &end->fault);
+}
+
 void engine_notify_deviations(struct worker *worker, const struct link *link, uint32_t deviations)
 {
 	post(worker, new_notice(link->session_id, deviations, on_deviations));

@@ -212,6 +212,15 @@ void map_fail_waiting(struct worker *worker, struct engine_map *map, int error)
 	}
 }
 
+void map_fail_all_io(struct worker *worker, struct engine_map *map, int error)
+{
+	map->reject_errno = error;
+	clients_schedule_resume(worker);
+	map_fail_waiting(worker, map, error);
+	io_fail_delayed(worker, map, error);
+	order_fail(worker, map, error);
+}
+
 static void finish_all(struct worker *worker, struct list *ios, int error)
 {
 	while (!list_empty(ios)) {

@@ -85,14 +85,6 @@ int engine_session_attach(struct plane *plane, const struct plane_session_config
 	return 0;
 }
 
-void engine_session_down(struct plane *plane, uint32_t session_id, uint32_t nexus,
-			 const struct link_down_info *end)
-{
-	plane->sessions[session_id]->attached = false;
-	plane->sessions[session_id]->unacked = end->lost;
-	plane->events->session_down(plane->owner, session_id, nexus, end->reason, &end->fault);
-}
-
 void engine_session_release(struct plane *plane, uint32_t session_id)
 {
 	/* The I/O thread writes the counters until it has reported the session as down. */

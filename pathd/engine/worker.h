@@ -101,6 +101,8 @@ struct worker {
 	uint64_t sequence;         /* of the most recently started I/O */
 };
 
+/* worker.c */
+
 /**
  * Start the thread. Returns 0 or a negative errno.
  * @memory_bytes: limit for the data buffers of all clients; see struct plane_nbd
@@ -109,6 +111,8 @@ int worker_start(struct worker *worker, struct mailbox *outbox, size_t memory_by
 
 /** Stop the thread and free everything it owns. Blocks until the thread has exited. */
 void worker_stop(struct worker *worker);
+
+/* worker-services.c */
 
 /** Add watch->fd to epoll for @events. The caller still owns the descriptor. 0 or -errno. */
 int worker_watch(struct worker *worker, struct watch *watch, uint32_t events);
