@@ -97,11 +97,13 @@ static void claim_foreign(struct plane *plane, struct dm_map *map, bool claimed)
 void kernel_foreign_disks_claim(struct plane *plane, struct dm_map *map)
 {
 	const dev_t device = any_device(map);
+	const bool is_loaded = device != 0 && dm_map_has_device(map, device);
 
-	if (map->spec.options.allow_direct_use)
+	if (map->spec.options.allow_direct_use) {
 		kernel_foreign_disks_release(plane, map);
-	if (map->spec.options.allow_direct_use || map->claim.by_udev || device == 0 ||
-	    !dm_map_has_device(map, device))
+		return;
+	}
+	if (map->claim.by_udev || !is_loaded)
 		return;
 	map->claim.by_udev = true;
 	disks_claim_identity(plane->disks, device, map->claim.marker);

@@ -65,7 +65,7 @@ void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *sess
 
 	if (session->plain.timeout_s == maps_s) /* the adopted value was meant for the maps */
 		session->plain.timeout_s = 0;
-	if (!session->mapped || session->plain.disk[0])
+	if (!kernel_session_has_only_maps(session))
 		plain_s = timeout_for_plain_disks(session);
 	session->manages_timeout = true;
 	netlink_sessions_hold(plane->kernel_sessions, session->session_id, MAX_OF(maps_s, plain_s));
@@ -152,7 +152,7 @@ static bool may_have_unacked_writes(struct plane *plane, const struct kernel_ses
 		return true;
 	if (session->mapped && dm_maps_may_write("", device))
 		return true;
-	return (!session->mapped || session->plain.disk[0]) &&
+	return !kernel_session_has_only_maps(session) &&
 	       dm_maps_device_held(plane->kernel_maps, device);
 }
 
@@ -198,15 +198,15 @@ static void check_idle_paths(struct plane *plane, const struct kernel_session *s
 {
 	const struct disk *disk;
 
-	if (!session->mapped || session->plain.disk[0] ||
+	if (!kernel_session_has_only_maps(session) ||
 	    !netlink_sessions_is_closed(plane->kernel_sessions, session->session_id))
 		return;
 	disks_for_each(disk, plane->disks, &session->port) {
 		const struct kernel_path *path =
 			dm_path_of_lun(plane->kernel_maps, session->session_id, disk->lun, NULL);
+		const bool is_path = path && path->device == disk->device;
 
-		if (path && path->device == disk->device &&
-		    had_unacked_writes(session, disk->lun) &&
+		if (is_path && had_unacked_writes(session, disk->lun) &&
 		    disks_keeps_io(plane->disks, disk->device))
 			dm_path_check_idle(path, session->nexus);
 	}
@@ -256,8 +256,10 @@ static void set_depth(struct plane *plane, const struct kernel_session *lost, ui
 	 * Select by target, not by map: after a restart, the map may not know the failed path yet.
 	 */
 	list_for_each(session, &plane->session_list, node) {
-		if (session->target != lost->target || session->target == 0 ||
-		    session->state != KERNEL_SESSION_UP || session->depth == 0)
+		const bool has_same_target = session->target != 0 &&
+					     session->target == lost->target;
+
+		if (!has_same_target || session->state != KERNEL_SESSION_UP || session->depth == 0)
 			continue;
 		session->throttled |= throttle;
 		disks_depth(plane->disks, &session->port, &lun, throttle ? 1 : session->depth);
@@ -463,12 +465,13 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 {
 	const bool adopted = kernel_s == 0;
 	const uint64_t now = now_ms(plane);
+	bool started_early;
 
 	if (!session->has_port || session->kind != PLANE_FOUND_ISCSI)
 		return;
 	if (session->mapped && session->removal != KERNEL_REMOVAL_STARTED)
 		kernel_s = choose_outage_timeout(plane, session, kernel_s);
-	if (!session->mapped || session->plain.disk[0])
+	if (!kernel_session_has_only_maps(session))
 		netlink_sessions_start_hold(plane->kernel_sessions, session->session_id);
 	find_unacked_luns(plane, session, adopted);
 	session->hold.reasons |= IO_HOLD_WRITE_DRAIN;
@@ -481,7 +484,8 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 	if (!adopted)
 		check_idle_paths(plane, session);
 	/* pathd detects a silent failure before the kernel would, so the timer has started early. */
-	if (kernel_s == 0 || (silent && session->mapped && !session->plain.disk[0]))
+	started_early = silent && kernel_session_has_only_maps(session);
+	if (kernel_s == 0 || started_early)
 		extend_hold(plane, session, now);
 	timer_set_earlier(plane->hold_timer, session->hold.drain_until_ms - HOLD_MARGIN_MS);
 }
@@ -569,7 +573,7 @@ uint32_t kernel_session_plain_timeout(struct plane *plane, uint32_t session_id, 
 	*until_ms = session ? session->hold.plain_until_ms : 0;
 	if (session && session->has_remote_port)
 		return port_plain_timeout(plane, session, until_ms);
-	if (session && session->mapped && !session->plain.disk[0])
+	if (session && kernel_session_has_only_maps(session))
 		return timeout_for_plain_disks(session);
 	return netlink_sessions_recovery_timeout(plane->kernel_sessions, session_id);
 }

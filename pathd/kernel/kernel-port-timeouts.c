@@ -84,7 +84,7 @@ void kernel_port_update_timeouts(struct plane *plane, struct kernel_session *ses
 		session->plain.disk[0] = '\0';
 	else if (!was_mapped)
 		kernel_plain_disks_check(plane, session);
-	if (!session->mapped || session->plain.disk[0])
+	if (!kernel_session_has_only_maps(session))
 		disks_port_timeouts(plane->disks, &session->port, &original);
 	else if (listed) /* the options of a pre-existing map are not known yet */
 		disks_port_timeouts(plane->disks, &session->port, &wanted);

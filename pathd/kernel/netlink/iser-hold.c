@@ -62,9 +62,10 @@ uint32_t iser_hold_releasing_ms(const struct netlink_session *session)
 {
 	const struct iser_hold *hold = &session->iser_hold;
 	const uint64_t now_ms = netlink_session_now_ms(session->all);
+	const bool has_expired = hold->expires_ms + TIMER_LATE_MS <= now_ms;
+	const bool is_too_long = hold->expires_ms > now_ms + PLANE_RECOVERY_MAPPED_S * 1000ULL;
 
-	if (hold->state != ISER_HOLD_RELEASED || hold->expires_ms + TIMER_LATE_MS <= now_ms ||
-	    hold->expires_ms > now_ms + PLANE_RECOVERY_MAPPED_S * 1000ULL)
+	if (hold->state != ISER_HOLD_RELEASED || has_expired || is_too_long)
 		return 0;
 	return (uint32_t)(hold->expires_ms + TIMER_LATE_MS - now_ms);
 }

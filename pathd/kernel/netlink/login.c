@@ -103,14 +103,13 @@ void login_on_timer(struct netlink_session *session)
 int login_enter(struct netlink_session *session, enum netlink_transport transport,
 		const struct plane_login_events *events, void *owner, struct fault *fault)
 {
-	if (session->state != NETLINK_SESSION_WAITING || session->destroy_pending)
+	const bool is_ending = session->destroy_pending ||
+			       session->state == NETLINK_SESSION_DESTROYING;
+
+	if (session->state != NETLINK_SESSION_WAITING || is_ending)
 		return fault_set(fault, -EBUSY,
 				 "cannot log in: the kernel session of session %u is %s",
-				 session->session_id,
-				 session->destroy_pending ||
-						 session->state == NETLINK_SESSION_DESTROYING
-					 ? "being removed"
-					 : "in use");
+				 session->session_id, is_ending ? "being removed" : "in use");
 	if (session->transport != transport)
 		return fault_set(
 			fault, -EOPNOTSUPP,

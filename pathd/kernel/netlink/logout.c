@@ -86,8 +86,10 @@ void netlink_session_gone(struct netlink_session *session)
 /* Two daemons that recover one session would keep closing each other's connections. */
 bool netlink_session_cede(struct netlink_session *session)
 {
-	if (!session->has_creator || session->destroy_pending ||
-	    (session->state != NETLINK_SESSION_UP && session->state != NETLINK_SESSION_WAITING) ||
+	const bool is_settled = session->state == NETLINK_SESSION_UP ||
+				session->state == NETLINK_SESSION_WAITING;
+
+	if (!session->has_creator || session->destroy_pending || !is_settled ||
 	    conflict_iscsid_listens("") <= 0)
 		return false;
 	report_gone(session,

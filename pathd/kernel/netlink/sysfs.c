@@ -132,13 +132,15 @@ bool sysfs_find_host(uint32_t sid, uint32_t *host)
 static void read_creator(uint32_t sid, struct sysfs_details *out)
 {
 	char text[32];
+	bool has_exited;
 	long pid;
 
 	if (read_session(sid, "creator", text, sizeof(text)) < 0)
 		return;
 	pid = strtol(text, NULL, 10);
 	out->has_creator = pid != -1;
-	out->orphan = pid < 0 || (pid > 0 && kill((pid_t)pid, 0) < 0 && errno == ESRCH);
+	has_exited = pid > 0 && kill((pid_t)pid, 0) < 0 && errno == ESRCH;
+	out->orphan = pid < 0 || has_exited;
 }
 
 /* Hardware initiators have sessions too; returns false for those. */

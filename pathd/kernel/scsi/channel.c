@@ -60,11 +60,13 @@ static void end_channel(struct sg_channel *channel)
 static bool rejects_report_luns(const struct sdev *sdev, const struct disk_call *call,
 				const struct plane_result *result)
 {
+	const bool was_redirected = sdev && call->report_id != 0 &&
+				    sdev->disk.lun != call->copy.lun;
+	const bool has_sense = result->outcome == PLANE_OUTCOME_RESPONSE &&
+			       result->status == SCSI_CHECK_CONDITION;
 	struct scsi_sense sense;
 
-	return sdev && call->command && call->report_id != 0 && sdev->disk.lun != call->copy.lun &&
-	       result->outcome == PLANE_OUTCOME_RESPONSE &&
-	       result->status == SCSI_CHECK_CONDITION &&
+	return call->command && was_redirected && has_sense &&
 	       scsi_sense_decode(result->sense, result->sense_length, &sense) && sense.asc == 0x25;
 }
 
@@ -155,10 +157,11 @@ static void on_sent(struct pool_job *job)
 static bool may_skip_state_check(const struct disks *disks, const struct sdev *sdev,
 				 const struct plane_command *command)
 {
-	return sdev->disk.state == DISK_RUNNING &&
-	       (command->routine || command->cdb[0] == SCSI_TEST_UNIT_READY ||
-		command->cdb[0] == SCSI_INQUIRY ||
-		loop_now_us(disks->event) < sdev->running_us + STATE_FRESH_US);
+	const bool is_harmless = command->routine || command->cdb[0] == SCSI_TEST_UNIT_READY ||
+				 command->cdb[0] == SCSI_INQUIRY;
+	const bool is_state_fresh = loop_now_us(disks->event) < sdev->running_us + STATE_FRESH_US;
+
+	return sdev->disk.state == DISK_RUNNING && (is_harmless || is_state_fresh);
 }
 
 /* If the last completion of a channel sends another command, the descriptor saves it an open(). */

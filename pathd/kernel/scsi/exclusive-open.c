@@ -88,12 +88,13 @@ int disks_check_free(struct disks *disks, dev_t device, bool mapped, uint64_t si
 		     const char **writer)
 {
 	struct sdev *sdev = disk_table_find_device(&disks->table, device);
-	bool known;
+	bool known, has_user;
 
 	if (!sdev || sdev->deleting)
 		return 0;
 	known = sdev->checked_ms >= since_ms;
-	if (known && (mapped || !sdev->held) && !sdev->writer[0])
+	has_user = (sdev->held && !mapped) || sdev->writer[0];
+	if (known && !has_user)
 		return 0;
 	if (sdev->writer[0])
 		*writer = sdev->writer;

@@ -73,10 +73,13 @@ void disks_port_timeouts(struct disks *disks, const struct disk_port *address,
 			 const struct disk_port_timeouts *timeouts)
 {
 	struct port *port = disk_table_find_port(&disks->table, address);
+	bool is_unchanged;
 
-	if (!port || !port->remote[0] ||
-	    (port->timeouts_state != PORT_TIMEOUTS_UNKNOWN &&
-	     memcmp(&port->timeouts, timeouts, sizeof(*timeouts)) == 0))
+	if (!port || !port->remote[0])
+		return;
+	is_unchanged = port->timeouts_state != PORT_TIMEOUTS_UNKNOWN &&
+		       memcmp(&port->timeouts, timeouts, sizeof(*timeouts)) == 0;
+	if (is_unchanged)
 		return;
 	port->timeouts = *timeouts;
 	backoff_reset(&port->rejections);

@@ -102,15 +102,18 @@ static bool read_activity(const struct realloc_job *realloc_job, struct activity
 static bool is_stuck(const struct realloc_job *realloc_job)
 {
 	struct activity before, now;
+	bool has_completed_io, is_idle;
 
 	if (!read_activity(realloc_job, &before))
 		return false;
 	for (unsigned int i = 0; i < SAMPLES_MAX; i++, before = now) {
 		nanosleep(&(struct timespec){ .tv_nsec = SAMPLE_MS * 1000000L }, NULL);
-		if (!read_activity(realloc_job, &now) || now.reads != before.reads ||
-		    now.writes != before.writes ||
-		    (now.busy[0] == '0' && now.blocked[0] == '0' &&
-		     strcmp(now.sent, before.sent) == 0))
+		if (!read_activity(realloc_job, &now))
+			return false;
+		has_completed_io = now.reads != before.reads || now.writes != before.writes;
+		is_idle = now.busy[0] == '0' && now.blocked[0] == '0' &&
+			  strcmp(now.sent, before.sent) == 0;
+		if (has_completed_io || is_idle)
 			return false;
 	}
 	return true;

@@ -44,6 +44,7 @@ void disks_unbind_unused(dev_t device, uint64_t sequence)
 	struct disk_address address;
 	struct sysfs_device disk;
 	struct stat status;
+	bool is_in_use;
 
 	if (!find_address(device, &address) || sysfs_read_device(&address, &disk) < 0 ||
 	    disk.state != DISK_RUNNING || disk.sequence != sequence)
@@ -51,9 +52,11 @@ void disks_unbind_unused(dev_t device, uint64_t sequence)
 	/* While this descriptor is open, nothing can mount the disk or build a device on it. */
 	snprintf(node, sizeof(node), "/dev/%s", disk.name);
 	fd = SHORTAGE_RETRY(-1, open(node, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC));
-	if (fd < 0 || fstat(fd, &status) < 0 || status.st_rdev != device ||
-	    opener_find("", device, false, UINT64_MAX, opener) || may_have_been_written(&disk) ||
-	    shortage_failures() != failures)
+	if (fd < 0 || fstat(fd, &status) < 0 || status.st_rdev != device)
+		return;
+	is_in_use = opener_find("", device, false, UINT64_MAX, opener) ||
+		    may_have_been_written(&disk);
+	if (is_in_use || shortage_failures() != failures)
 		return;
 	disk_address_format(&address, name);
 	waiter_write(SD_DRIVER "unbind", name);
