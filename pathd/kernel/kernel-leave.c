@@ -239,7 +239,8 @@ void kernel_session_discard(struct plane *plane, uint32_t session_id)
 	session->removal = KERNEL_REMOVAL_REQUESTED;
 	/* No logout follows for such a port, and the next port may have its address. */
 	if (session->kind == PLANE_FOUND_SCSI) {
-		session->state = KERNEL_SESSION_DOWN;
+		if (session->state != KERNEL_SESSION_DOWN)
+			kernel_session_set_state(session, KERNEL_SESSION_DOWN, "discarded");
 		kernel_session_drop_port(plane, session);
 	}
 	if (session->state == KERNEL_SESSION_DOWN)

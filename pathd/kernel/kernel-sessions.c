@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "util/log.h"
 #include "util/memory.h"
 #include "util/text-file.h"
 
@@ -115,11 +116,42 @@ static void apply_timeouts(struct plane *plane, struct kernel_session *session)
 		kernel_hold_update_timeout(plane, session);
 }
 
-/* ---- up and down ---- */
+/* ---- states ---- */
+
+static bool is_legal_transition(const struct kernel_session *session, enum kernel_session_state to)
+{
+	const enum kernel_session_state from = session->state;
+
+	switch (to) {
+	case KERNEL_SESSION_DOWN:
+		return from != KERNEL_SESSION_DOWN;
+	case KERNEL_SESSION_STARTING:
+		return from == KERNEL_SESSION_DOWN;
+	case KERNEL_SESSION_UP: /* a port without a login of pathd is up as soon as it is adopted */
+		return from == KERNEL_SESSION_STARTING ||
+		       (from == KERNEL_SESSION_DOWN && session->kind == PLANE_FOUND_SCSI);
+	}
+	return false;
+}
+
+void kernel_session_set_state(struct kernel_session *session, enum kernel_session_state state,
+			      const char *why)
+{
+	static const char *const names[] = {
+		[KERNEL_SESSION_DOWN] = "down",
+		[KERNEL_SESSION_STARTING] = "starting",
+		[KERNEL_SESSION_UP] = "up",
+	};
+
+	log_debug("kernel: session %u, nexus %u: %s -> %s: %s", session->session_id, session->nexus,
+		  names[session->state], names[state], why);
+	assert(is_legal_transition(session, state));
+	session->state = state;
+}
 
 void kernel_session_up(struct plane *plane, struct kernel_session *session)
 {
-	session->state = KERNEL_SESSION_UP;
+	kernel_session_set_state(session, KERNEL_SESSION_UP, "its queue runs");
 	kernel_hold_on_up(session);
 	apply_timeouts(plane, session);
 	kernel_session_unthrottle(plane, session);
@@ -134,7 +166,8 @@ void kernel_session_down(struct plane *plane, struct kernel_session *session,
 	const uint32_t session_id = session->session_id;
 
 	kernel_hold_on_down(plane, session);
-	session->state = KERNEL_SESSION_DOWN;
+	kernel_session_set_state(session, KERNEL_SESSION_DOWN,
+				 fault ? fault->text : "no reason is known");
 	list_remove(&session->burst_node);
 	kernel_maps_fail_session(plane, session_id);
 	kernel_liveness_on_down(plane, session, reason);
@@ -165,8 +198,8 @@ int kernel_session_attach(struct plane *plane, const struct plane_session_config
 		return result;
 	}
 	session->kind = PLANE_FOUND_ISCSI;
-	session->state = KERNEL_SESSION_STARTING;
 	session->nexus = config->nexus;
+	kernel_session_set_state(session, KERNEL_SESSION_STARTING, "attached after a login");
 	session->target = config->target;
 	session->in_login_burst = config->in_login_burst;
 	session->depth = MIN_OF(config->slots, config->lun_slots);

@@ -245,7 +245,7 @@ static void on_adopted(struct netlink_session *session, struct netlink_session_j
 	if (session->transport == NETLINK_ISER)
 		iser_hold_adopt(session);
 	connection_close(session);
-	session->state = NETLINK_SESSION_WAITING;
+	netlink_session_set_state(session, NETLINK_SESSION_WAITING);
 	if (session->destroy_pending)
 		netlink_session_teardown(session);
 	netlink_session_report_down(session, PLANE_DOWN_RESET, &fault);
@@ -273,7 +273,7 @@ static void adopt_running(struct netlink_session *session, struct netlink_sessio
 {
 	struct netlink_session_job *job = job_new(session->all, session, on_adopted);
 
-	session->state = NETLINK_SESSION_STARTING;
+	netlink_session_set_state(session, NETLINK_SESSION_STARTING);
 	session->nexus = config->nexus;
 	job->run = run_adopt;
 	job->sid = session->sid;
@@ -319,7 +319,7 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 	session->hold_s = found->details.hold_s;
 	session->transport = found->details.transport;
 	session->has_creator = found->details.has_creator;
-	session->state = NETLINK_SESSION_WAITING;
+	netlink_session_set_state(session, NETLINK_SESSION_WAITING);
 	netlink_session_register(session, key, found->details.host);
 	if (found->details.found.running)
 		adopt_running(session, found, config);

@@ -141,7 +141,7 @@ void netlink_session_up(struct netlink_session *session)
 
 	log_debug("netlink: session %u is kernel session %u on host%u", session->session_id,
 		  session->sid, session->host);
-	session->state = NETLINK_SESSION_UP;
+	netlink_session_set_state(session, NETLINK_SESSION_UP);
 	session->up_ms = netlink_session_now_ms(all);
 	session->overdue_ms = 0;
 	session->window_closed_ms = 0;
@@ -165,7 +165,7 @@ void netlink_session_up(struct netlink_session *session)
 static void on_started(struct netlink_session *session, struct netlink_session_job *job)
 {
 	if (job->result < 0) {
-		session->state = NETLINK_SESSION_WAITING;
+		netlink_session_set_state(session, NETLINK_SESSION_WAITING);
 		if (session->destroy_pending)
 			netlink_session_teardown(session);
 		else
@@ -232,7 +232,6 @@ static void attach_first(struct netlink_sessions *all, const struct plane_sessio
 	struct netlink_session *session = netlink_session_new(all, config->session_id);
 	struct netlink_session_job *job = job_new(all, session, on_created);
 
-	session->state = NETLINK_SESSION_STARTING;
 	session->nexus = config->nexus;
 	session->names = *config->names;
 	session->timers = config->timers;
@@ -264,7 +263,7 @@ static void attach_again(struct netlink_session *session, const struct plane_ses
 
 	login_discard(session);
 	session->loss.happened = false; /* that was the previous connection */
-	session->state = NETLINK_SESSION_STARTING;
+	netlink_session_set_state(session, NETLINK_SESSION_STARTING);
 	session->nexus = config->nexus;
 	session->names = *config->names;
 	session->timers = config->timers;

@@ -369,7 +369,7 @@ static struct netlink_session *temporary_session_new(struct netlink_sessions *al
 	}
 	session = netlink_session_new(all, id);
 	session->transport = NETLINK_ISER;
-	session->state = NETLINK_SESSION_WAITING;
+	netlink_session_set_state(session, NETLINK_SESSION_WAITING);
 	return session;
 }
 

@@ -72,7 +72,7 @@ static void on_opened(struct netlink_session *session, struct netlink_session_jo
 	if (session->state != NETLINK_SESSION_OPENING)
 		return;
 	if (job->result < 0) {
-		session->state = NETLINK_SESSION_LOGIN;
+		netlink_session_set_state(session, NETLINK_SESSION_LOGIN);
 		/* The session may no longer exist. */
 		listen_resync(session->all);
 		login_report_failure(session, &job->fault);
@@ -85,7 +85,7 @@ static void on_opened(struct netlink_session *session, struct netlink_session_jo
 		netlink_session_set_timer(session, now_ms + RELEASE_POLL_MS);
 		return;
 	}
-	session->state = NETLINK_SESSION_LOGIN;
+	netlink_session_set_state(session, NETLINK_SESSION_LOGIN);
 	for (struct netlink_session_job *request;
 	     (request = list_pop(&login->requests, struct netlink_session_job, node));)
 		job_submit(request);
@@ -115,7 +115,7 @@ int login_enter(struct netlink_session *session, enum netlink_transport transpor
 			fault, -EOPNOTSUPP,
 			"cannot log in: the kernel session of session %u uses another adapter",
 			session->session_id);
-	session->state = NETLINK_SESSION_OPENING;
+	netlink_session_set_state(session, NETLINK_SESSION_OPENING);
 	session->login.events = events;
 	session->login.owner = owner;
 	session->deadline_ms = netlink_session_now_ms(session->all) + RELEASE_WAIT_MS;
@@ -217,7 +217,7 @@ void netlink_sessions_login_close(struct netlink_sessions *sessions, uint32_t se
 	login_discard(session);
 	if (session->state != NETLINK_SESSION_OPENING && session->state != NETLINK_SESSION_LOGIN)
 		return;
-	session->state = NETLINK_SESSION_WAITING;
+	netlink_session_set_state(session, NETLINK_SESSION_WAITING);
 	netlink_session_stop_timer(session);
 	netlink_session_stop(session, NULL);
 }

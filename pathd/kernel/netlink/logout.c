@@ -53,7 +53,7 @@ void netlink_session_teardown(struct netlink_session *session)
 	endpoint_close(session);
 	connection_close(session);
 	login_discard(session);
-	session->state = NETLINK_SESSION_DESTROYING;
+	netlink_session_set_state(session, NETLINK_SESSION_DESTROYING);
 	session->destroy_pending = true;
 	netlink_session_set_timer(session, netlink_session_now_ms(session->all) + DESTROY_POLL_MS);
 	send_destroy(session);
@@ -69,7 +69,7 @@ static void report_gone(struct netlink_session *session, const char *why)
 	fault_set(&fault, requested ? -ESHUTDOWN : -ECONNRESET, "%s",
 		  requested ? "logged out" : why);
 	connection_close(session);
-	session->state = NETLINK_SESSION_DESTROYING;
+	netlink_session_set_state(session, NETLINK_SESSION_DESTROYING);
 	session->destroy_pending = true;
 	login_report_failure(session, &fault);
 	netlink_session_report_down(session, requested ? PLANE_DOWN_LOGOUT : PLANE_DOWN_RESET,
@@ -104,7 +104,7 @@ static void finish_logout(struct netlink_session *session)
 
 	fault_set(&fault, -ESHUTDOWN, "logged out");
 	connection_close(session);
-	session->state = NETLINK_SESSION_WAITING;
+	netlink_session_set_state(session, NETLINK_SESSION_WAITING);
 	if (session->destroy_pending)
 		netlink_session_teardown(session);
 	else
@@ -134,7 +134,7 @@ static void send_logout(struct netlink_session *session)
 	struct netlink_session_job *job = job_new(session->all, session, on_logout_sent);
 	uint8_t pdu[ISCSI_BHS_BYTES];
 
-	session->state = NETLINK_SESSION_LOGGING_OUT;
+	netlink_session_set_state(session, NETLINK_SESSION_LOGGING_OUT);
 	netlink_session_set_timer(session, netlink_session_now_ms(session->all) +
 						   logout_timeout_ms(&session->timers));
 	iscsi_logout_request_encode(pdu, &request);
@@ -146,7 +146,7 @@ static void unbind(struct netlink_session *session)
 {
 	struct netlink_session_job *job = job_new(session->all, session, NULL);
 
-	session->state = NETLINK_SESSION_UNBINDING;
+	netlink_session_set_state(session, NETLINK_SESSION_UNBINDING);
 	netlink_session_set_timer(session, netlink_session_now_ms(session->all) + UNBIND_MAX_MS);
 	netlink_unbind_session(&job->batch, session->sid);
 	job_submit(job);
@@ -257,7 +257,7 @@ void netlink_session_start_logout(struct netlink_session *session, uint32_t drai
 {
 	const uint64_t now_ms = netlink_session_now_ms(session->all);
 
-	session->state = NETLINK_SESSION_DRAINING;
+	netlink_session_set_state(session, NETLINK_SESSION_DRAINING);
 	session->deadline_ms = now_ms + drain_ms;
 	netlink_session_set_timer(session, now_ms + DRAIN_POLL_MS);
 }

@@ -1,13 +1,59 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "session.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
+#include "util/log.h"
 #include "util/memory.h"
+
+/* ---- states ---- */
+
+static const char *const state_names[] = {
+	[NETLINK_SESSION_STARTING] = "starting",       [NETLINK_SESSION_UP] = "up",
+	[NETLINK_SESSION_DRAINING] = "draining",       [NETLINK_SESSION_UNBINDING] = "unbinding",
+	[NETLINK_SESSION_LOGGING_OUT] = "logging out", [NETLINK_SESSION_WAITING] = "waiting",
+	[NETLINK_SESSION_OPENING] = "opening",         [NETLINK_SESSION_LOGIN] = "login",
+	[NETLINK_SESSION_DESTROYING] = "destroying",
+};
+
+static bool is_legal_transition(enum netlink_session_state from, enum netlink_session_state to)
+{
+	switch (to) {
+	case NETLINK_SESSION_STARTING: /* after a login, or to adopt a running session */
+		return from == NETLINK_SESSION_LOGIN || from == NETLINK_SESSION_WAITING;
+	case NETLINK_SESSION_UP:
+		return from == NETLINK_SESSION_STARTING;
+	case NETLINK_SESSION_DRAINING:
+		return from == NETLINK_SESSION_UP;
+	case NETLINK_SESSION_UNBINDING:
+		return from == NETLINK_SESSION_DRAINING;
+	case NETLINK_SESSION_LOGGING_OUT: /* a logout that keeps the disks does not unbind them */
+		return from == NETLINK_SESSION_DRAINING || from == NETLINK_SESSION_UNBINDING;
+	case NETLINK_SESSION_WAITING: /* the connection can end at any step */
+		return from != NETLINK_SESSION_WAITING && from != NETLINK_SESSION_DESTROYING;
+	case NETLINK_SESSION_OPENING:
+		return from == NETLINK_SESSION_WAITING;
+	case NETLINK_SESSION_LOGIN:
+		return from == NETLINK_SESSION_OPENING;
+	case NETLINK_SESSION_DESTROYING: /* another program can destroy the session at any time */
+		return true;
+	}
+	return false;
+}
+
+void netlink_session_set_state(struct netlink_session *session, enum netlink_session_state state)
+{
+	if (state != session->state)
+		log_debug("netlink: session %u: %s -> %s", session->session_id,
+			  state_names[session->state], state_names[state]);
+	assert(is_legal_transition(session->state, state));
+	session->state = state;
+}
 
 static void on_timer(struct wheel_timer *timer)
 {
@@ -41,6 +87,7 @@ struct netlink_session *netlink_session_new(struct netlink_sessions *all, uint32
 
 	session->all = all;
 	session->session_id = session_id;
+	session->state = NETLINK_SESSION_STARTING;
 	session->fd = -1;
 	session->busy_fd = -1;
 	session->stat_sn_fd = -1;
