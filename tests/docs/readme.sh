@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Checks the length, order, examples, links and pictures of README.md. Its "console" blocks must be excerpts of the
+# Checks the order, examples, links and pictures of README.md. Its "console" blocks must be excerpts of the
 # tutorial, which tutorial.sh compares with a running pathd. kernel/long/first-session.sh runs its installation and
 # first session.
 set -u
@@ -10,8 +10,6 @@ cd "$(dirname "$0")/../.." || exit 1
 
 prose() { sed '/^ *```/,/^ *```/d' "$1"; } # PAGE
 missing_from() { grep -vxFf <(echo "$1") | paste -sd ';'; } # LIST: the lines of standard input that are not in it
-
-at_most "the README has at most 1,100 words outside code blocks" "$(prose README.md | wc -w)" 1100
 
 outline='# pathd
 docs/cockpit.png

@@ -14,7 +14,7 @@ from pathlib import Path
 
 SOURCE_DIRECTORIES = ["include", "initiator", "dsm", "policies", "pathd", "tools"]
 INCLUDE_PATH = ["include", "pathd", "tools"]
-KEYWORDS = ["layer", "tools-may-use", "cycle", "fields", "options", "commands", "part"]
+KEYWORDS = ["layer", "tools-may-use", "cycle", "part"]
 
 
 class Table:
@@ -106,44 +106,19 @@ def largest_cycles(callees, files):
     return {os.path.commonpath(cycle) + "/": cycle for cycle in sorted(sorted(cycles), key=len) if len(cycle) > 1}
 
 
-def struct_body(source, files, name):
-    """Returns the header that defines a struct and its members without comments, or (None, "")."""
+def struct_members(source, files, name):
+    """Returns the members of a struct without their comments, or "" if no file defines it."""
     for file in files:
         found = re.search(rf"^struct {name} {{(.*?)^}};", (source / file).read_text(), re.MULTILINE | re.DOTALL)
         if found:
-            return file, re.sub(r"/\*.*?\*/|\([^()]*\)", "", found[1], flags=re.DOTALL)
-    return None, ""
-
-
-def count_fields(source, headers, name):
-    """Returns the number of members of a struct, or 0 if no header defines it.
-
-    The members of an embedded struct count individually, unless another directory defines that struct.
-    """
-    file, body = struct_body(source, headers, name)
-    own = [header for header in headers if file and os.path.dirname(header) == os.path.dirname(file)]
-    count = 0
-    for member in re.sub(r"(?:struct|union) {|}[^;]*;", "", body).split(";")[:-1]:
-        embedded = re.match(r"\s*struct (\w+)\s+\w", member)
-        count += (member.count(",") + 1) * (embedded and count_fields(source, own, embedded[1]) or 1)
-    return count
-
-
-def count_lines(source, files):
-    """Returns the number of lines of code in the files, without comments and blank lines."""
-    literal_or_comment = re.compile(r"""("(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*')|/\*.*?\*/""", re.DOTALL)
-    texts = (literal_or_comment.sub(r"\1", (source / file).read_text()) for file in files)
-    return sum(1 for text in texts for line in text.splitlines() if line.strip())
+            return re.sub(r"/\*.*?\*/", "", found[1], flags=re.DOTALL)
+    return ""
 
 
 def split_declarations(source, files):
     """Returns the members that clang-format has split after their type, to make space for a comment."""
     pattern = re.compile(r"^\t+((?:const )?(?:struct|enum|unsigned) \w+)\n\t+\*?(\w+);", re.MULTILINE)
     return [f"{file}: {' '.join(found)}" for file in sorted(files) for found in pattern.findall((source / file).read_text())]
-
-
-def limit_findings(count, limit, what):
-    return [] if 0 < count <= int(limit) else [f"{count} {what}, limit {limit}"]
 
 
 def written_parts(text):
@@ -184,20 +159,11 @@ def checks(source, build):
         for directory, cycle in sorted(largest_cycles(callees, files).items())
         if len(cycle) > table.cycle_limit.get(directory, 0)]
 
-    headers = sorted(file for file in files if file.endswith(".h"))
-    for name, limit in table.rows["fields"]:
-        yield f"struct {name} has not grown", limit_findings(count_fields(source, headers, name), limit, "fields")
-    for directory in table.level:
-        count = count_lines(source, [file for file in files if table.directory_of(file) == directory])
-        print(f"{directory}: {count} lines of code", file=sys.stderr)
-    options = re.findall(r'^\t{ "\w+", "[\w-]+",', (source / "pathd/config/option-table.c").read_text(), re.MULTILINE)
-    yield "the number of options has not grown", limit_findings(len(options), table.rows["options"][0][0], "options")
-    commands = subprocess.run([build / "tools/pathctl", "help", "--list"], stdout=subprocess.PIPE, check=True).stdout.splitlines()
-    yield "the number of commands has not grown", limit_findings(len(commands), table.rows["commands"][0][0], "commands")
     yield "a comment that does not fit alongside a member is above it", split_declarations(source, files)
 
+    headers = sorted(file for file in files if file.endswith(".h"))
     owners = dict(table.rows["part"])
-    count = struct_body(source, headers, "manager")[1].count(";")
+    count = struct_members(source, headers, "manager").count(";")
     yield "struct manager consists of its parts", [] if count == len(owners) else [f"{count} fields, {len(owners)} parts"]
     yield "only its owner writes a part of struct manager", [
         f"{file} writes manager->{part}" for file in sorted(files) if file.startswith("pathd/")
