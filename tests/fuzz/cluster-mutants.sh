@@ -45,7 +45,7 @@ mutant "a fence has no first pass" $fence \
 	'operation_run(&operation, check_can_fence) < 0' 'false' \
 	'if (lun_reserve(lun) < 0)' 'if (check_can_fence(lun) < 0 || lun_reserve(lun) < 0)'
 mutant "a fence ignores foreign keys" $fence \
-	': lun_check_exclusive(lun);' ': 0;'
+	'return lun_check_exclusive(lun);' 'return 0;'
 mutant "each node visits the LUNs in its own order" $lun \
 	'qsort(node->maps, node->map_count, sizeof(*node->maps), compare_lun_ids);' ''
 mutant "a fence does not reserve" $fence \
