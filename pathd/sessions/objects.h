@@ -62,6 +62,9 @@ struct session_retry {
 	struct fault fault;        /* why the last attempt failed; code 0: none */
 };
 
+/** Bits of session_previous.fallback_mask: the previous settings that a login uses. */
+enum { USE_OLD_CREDENTIALS = 1, USE_OLD_NAME = 2, FALLBACK_COMBINATIONS = 4 };
+
 /** The previous credentials and initiator name, kept until a login with the new ones succeeds. */
 struct session_previous {
 	const struct store_options *options; /* previous credentials; shared; NULL: none */

@@ -11,191 +11,19 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "connect/ipsec/ipsec.h"
-#include "discovery/address-scope.h"
 #include "host/interface.h"
 #include "maps/health/health.h"
-#include "maps/luns/luns.h"
 #include "maps/paths/paths.h"
 #include "pathd/cause.h"
-#include "pathd/conflict.h"
 #include "sessions.h"
 #include "util/memory.h"
 #include "util/shortage.h"
 #include "util/timer.h"
 #include "sessions/drain/write-drain.h"
 
-#define LOGIN_BURST_THRESHOLD 8 /* more concurrent logins than this are a login burst */
-/* two SYN retransmissions, for an address that may be unreachable */
-#define UNKNOWN_CONNECT_MS 3500
 #define REDISCOVER_MS 5000 /* our limit: after this long an outage, the address may have changed */
 
 /* ---- the login ---- */
-
-/* An adopted session may have had another ISID. Only a login with that one can drain its writes. */
-static struct iscsi_isid choose_isid(const struct session *session)
-{
-	return session->drain && session->link.negotiated ? session->link.negotiated->isid
-							  : session->identity.login_isid;
-}
-
-/*
- * A running iscsid uses the ISID of each session that it has created. A login with that ISID would
- * close iscsid's connection, and a login with any other cannot drain the session's writes.
- */
-static int avoid_isid_of_iscsid(struct session *session, struct fault *fault)
-{
-	const char *root = session->nexus.manager->setup.sysfs_root;
-	const struct iscsi_isid isid = choose_isid(session);
-
-	if (!iscsi_isid_is_open_iscsi(&isid) || !root || conflict_iscsid_listens(root) <= 0)
-		return 0;
-	if (session->drain)
-		return fault_set(fault, -EBUSY,
-				 "cannot drain the session's writes: iscsid now uses its ISID");
-	session->identity.login_isid = session->identity.isid;
-	return 0;
-}
-
-/* A remembered redirect must not bypass the IPsec requirement of the configured portal. */
-static struct iscsi_address choose_address(const struct session *session)
-{
-	const struct iscsi_address *moved_to = session->link.moved_to;
-	struct manager *manager = session->nexus.manager;
-
-	if (!moved_to || (ipsec_find_named(manager, &session->identity.address) &&
-			  !ipsec_find_named(manager, moved_to)))
-		return session->identity.address;
-	return *moved_to;
-}
-
-int session_plan(struct session *session, struct login_plan *plan, struct fault *fault)
-{
-	struct store_options options;
-	int code;
-
-	previous_credentials_apply(session, &options);
-	code = options_plan(session->nexus.manager, &options, session->target,
-			    session->retry.auth_attempt, plan, fault);
-	if (code == 0)
-		code = avoid_isid_of_iscsid(session, fault);
-	if (code < 0)
-		return code;
-	snprintf(plan->initiator_name, sizeof(plan->initiator_name), "%s",
-		 session->identity.initiator_name);
-	snprintf(plan->target_name, sizeof(plan->target_name), "%s",
-		 target_spelling(session->target));
-	plan->address = choose_address(session);
-	strcpy(plan->from, session->identity.from);
-	plan->isid = choose_isid(session);
-	plan->offer.rdma = session->identity.adapter == LOGIN_ADAPTER_ISER;
-	/*
-	 * Every second attempt resolves the name again, because the host's address may have
-	 * changed.
-	 */
-	plan->use_cached_address = session->nexus.ever_connected &&
-				   session->retry.attempts % 2 == 0;
-	if (session_kept_by_plane(session) && !session->drain)
-		plan->carrier = (struct login_carrier){
-			.ops = session->nexus.manager->setup.plane_ops->host,
-			.plane = session->nexus.manager->plane,
-			.session_id = session->nexus.id,
-		};
-	if (!session->nexus.expected &&
-	    (session->target->session_count > 1 || target_has_fallback(session->target)))
-		plan->connect_timeout_ms = UNKNOWN_CONNECT_MS;
-	plan->may_detect_chap = !session->nexus.ever_connected &&
-				!list_empty(&session->login_commands);
-	if (list_empty(&session->login_commands)) {
-		struct backoff_state backoff;
-
-		session_backoff_state(session, &backoff);
-		plan->reach_timeout_ms = backoff_reach_timeout_ms(&backoff, plan->login_timeout_ms);
-		plan->connect_timeout_ms = backoff_connect_timeout_ms(&backoff,
-								      plan->reach_timeout_ms);
-	}
-	return 0;
-}
-
-bool session_kept_by_plane(const struct session *session)
-{
-	return session->nexus.manager->setup.plane_ops->host != NULL;
-}
-
-struct plane_session_timers session_timers(const struct session *session)
-{
-	const struct manager *manager = session->nexus.manager;
-	struct plane_session_timers timers = manager->setup.config->session.timers;
-
-	timers.path_timeout_ms = options_value(manager, session->options, LOGIN_PATH_TIMEOUT);
-	timers.nop_timeout_ms = options_value(manager, session->options, LOGIN_NOP_TIMEOUT);
-	timers.nop_interval_ms = options_value(manager, session->options, LOGIN_NOP_INTERVAL);
-	timers.abort_timeout_ms = options_value(manager, session->options, LOGIN_ABORT_TIMEOUT);
-	timers.recovery_timeout_s = login_value(&session->options->values, LOGIN_RECOVERY_TIMEOUT,
-						0);
-	return timers;
-}
-
-static void apply_scan_mode(struct session *session)
-{
-	nexus_set_manual_scan(&session->nexus,
-			      options_value(session->nexus.manager, session->options, LOGIN_SCAN) ==
-				      LOGIN_SCANS_MANUAL);
-}
-
-void session_apply_timers(struct session *session)
-{
-	const struct manager *manager = session->nexus.manager;
-	const struct plane_session_timers timers = session_timers(session);
-
-	apply_scan_mode(session);
-	if (session->nexus.number == 0)
-		return;
-	manager->setup.plane_ops->session_retime(manager->plane, session->nexus.id, &timers);
-}
-
-static void fill_names(const struct session *session, struct plane_session_names *names)
-{
-	const struct session_identity *identity = &session->identity;
-	const struct store_options *options = session->options;
-
-	memset(names, 0, sizeof(*names));
-	snprintf(names->initiator_name, sizeof(names->initiator_name), "%s",
-		 identity->initiator_name);
-	snprintf(names->target_name, sizeof(names->target_name), "%s",
-		 target_spelling(session->target));
-	names->address = identity->address;
-	names->isid = identity->isid;
-	names->slot = identity->slot;
-	strcpy(names->interface, identity->from);
-	strcpy(names->iface_name, !session->nexus.manager->setup.config->daemon.replaces_iscsiadm
-					  ? PLANE_OWN_IFACE
-				  : *options->iface_name                    ? options->iface_name
-				  : identity->adapter == LOGIN_ADAPTER_ISER ? "iser"
-									    : "default");
-	strcpy(names->user, options->credentials.user);
-	strcpy(names->target_user, options->credentials.target_user);
-}
-
-void session_fill_config(struct session *session, struct plane_session_names *names,
-			 struct plane_session_config *out)
-{
-	struct manager *manager = session->nexus.manager;
-	const struct config_session *config = &manager->setup.config->session;
-
-	apply_scan_mode(session);
-	fill_names(session, names);
-	*out = (struct plane_session_config){
-		.session_id = session->nexus.id,
-		.nexus = nexus_new_number(manager),
-		.target = session->target->number,
-		.slots = options_value(manager, session->options, LOGIN_QUEUE_DEPTH),
-		.lun_slots = options_value(manager, session->options, LOGIN_LUN_QUEUE_DEPTH),
-		.lun_reset = config->lun_reset,
-		.in_login_burst = manager->admission->running > LOGIN_BURST_THRESHOLD,
-		.timers = session_timers(session),
-		.names = names,
-	};
-}
 
 static int attach(struct session *session, const struct login_result *result, struct fault *fault)
 {
@@ -333,15 +161,6 @@ static bool has_responded_before(const struct session *session)
 		    strcmp(other->identity.from, session->identity.from) == 0)
 			return true;
 	return false;
-}
-
-bool session_is_on_link(const struct session *session, const char *interface)
-{
-	const struct iscsi_address *address = &session->identity.address;
-	union resolve_address to;
-
-	return resolve_numeric(address->host, address->port, &to) == 0 &&
-	       interface_is_on_link(interface, &to);
 }
 
 /*
@@ -642,10 +461,4 @@ void session_connect(struct session *session, bool urgent)
 		session->admission.portal_hash = (uint8_t)hash_text(session->identity.portal);
 		admission_acquire(session->nexus.manager->admission, &session->admission, urgent);
 	}
-}
-
-void session_cancel_login(struct session *session)
-{
-	login_driver_cancel(take(session->link.driver));
-	admission_release(session->nexus.manager->admission, &session->admission);
 }

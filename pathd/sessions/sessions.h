@@ -13,6 +13,49 @@
 
 struct ipsec_portal;
 
+/* session-queries.c */
+/**
+ * Returns the portal group tag from the last login or else from discovery, or STORE_GROUP_UNKNOWN.
+ */
+uint32_t session_portal_group(const struct session *session);
+/** Returns NULL if @nexus is not an iSCSI session. */
+struct session *nexus_session(struct nexus *nexus);
+struct session *session_by_id(struct manager *manager, uint32_t session_id);
+bool target_has_session_up(const struct target *target);
+struct session *session_at_slot(const struct target *target, uint16_t slot);
+void session_backoff_state(const struct session *session, struct backoff_state *out);
+/**
+ * Returns true if the data plane keeps the session between connections. Logins then go through the
+ * data plane.
+ */
+bool session_kept_by_plane(const struct session *session);
+/** Returns whether @interface ("": any) reaches the session's numeric portal without a gateway. */
+bool session_is_on_link(const struct session *session, const char *interface);
+/**
+ * Returns true if the session's writes can be executed after this daemon has exited. Such a session
+ * needs an open-nexus record in the state database before it logs in.
+ */
+bool session_needs_crash_recovery(const struct session *session);
+/** Returns the initiator name that the target last accepted. */
+const char *previous_name_or_current(const struct session *session);
+
+/* session-config.c */
+/**
+ * Updates nexus.auth, which maps check. Call it after a login, an adoption or a change of
+ * credentials.
+ */
+void session_note_auth(struct session *session);
+struct plane_session_timers session_timers(const struct session *session);
+/** Applies the current timers and scan mode of the session, which may have changed. */
+void session_apply_timers(struct session *session);
+/**
+ * Fills @out for attaching the session to the data plane, with a new nexus number.
+ * @names: storage that @out points to
+ */
+void session_fill_config(struct session *session, struct plane_session_names *names,
+			 struct plane_session_config *out);
+int session_plan(struct session *session, struct login_plan *plan, struct fault *fault);
+
 /* session-options.c */
 /**
  * Computes the options of a new session from the stored options @from, with current inherited
@@ -48,29 +91,67 @@ struct session_request {
 };
 int session_new(struct manager *manager, const struct session_request *request,
 		struct session **out, struct fault *fault);
-void session_free(struct session *session);
 /** Sets the outgoing interface ("": any), effective from the next login. */
 void session_set_interface(struct session *session, const char *from);
+/** Called when all LUNs of the session have been scanned. Completes the waiting login commands. */
+void session_on_settled(struct session *session);
+
+/* session-isid.c */
+/**
+ * Sets the session's ISID, and starts to store it if it is new. Returns 0, or a negative errno if
+ * no ISID can be allocated.
+ * @kept: ISID of an adopted session, used unless it conflicts with the stored ones; or NULL
+ */
+int session_choose_isid(struct session *session, const struct iscsi_isid *kept,
+			struct fault *fault);
+/** Stores the session ID if it is not the slot's usual one, so that it survives a restart. */
+void session_store_id(const struct session *session);
 /**
  * Changes the initiator name, which makes the session a different I_T nexus. The session must be
  * logged out and have no outstanding commands.
  */
 int session_rename(struct session *session, const char *name, struct fault *fault);
 /**
- * Updates nexus.auth, which maps check. Call it after a login, an adoption or a change of
- * credentials.
- */
-void session_note_auth(struct session *session);
-/**
  * Writes the ISID and, if needed, the open-nexus record, unless a write is already pending. A
  * connecting session then continues its login, or retries later if the write failed.
  */
 void session_store_isid(struct session *session);
-/** Returns NULL if @nexus is not an iSCSI session. */
-struct session *nexus_session(struct nexus *nexus);
-struct session *session_by_id(struct manager *manager, uint32_t session_id);
-bool target_has_session_up(const struct target *target);
-struct session *session_at_slot(const struct target *target, uint16_t slot);
+
+/* session-login.c */
+/** Logs those of @deviations (enum iscsi_deviation) that are new for this session. */
+void session_report_deviations(struct session *session, uint32_t deviations);
+/** Handles a login that failed or could not be started. May free the session. */
+void session_on_failure(struct session *session, const struct fault *fault,
+			enum iscsi_login_retry retry);
+/** Sets the outgoing interface of a session from its binding, or from the route to @peer. */
+void session_find_interface(struct session *session, const union resolve_address *peer);
+/** Logs in as soon as the ISID is stored and login throttling allows it. */
+void session_connect(struct session *session, bool urgent);
+void session_on_admitted(struct admission_request *request);
+
+/* session-retry.c */
+/** Varies a delay by +-30 %, so that sessions that failed together do not reconnect together. */
+uint32_t session_jitter_ms(uint32_t pause_ms);
+/** Schedules the next login after a backoff delay. @retry classifies the last failure. */
+void session_schedule_retry(struct session *session, enum iscsi_login_retry retry);
+int session_on_timer(sd_event_source *source, uint64_t usec, void *owner);
+/**
+ * Resumes the reconnect or the removal after a drain attempt on a temporary connection. May free
+ * the session.
+ */
+void session_on_drain_attempt(struct session *session);
+
+/* session-loss.c */
+/** Restores the connection losses that the previous daemon has counted for @session. */
+void session_restore_losses(struct session *session);
+void session_on_down(struct session *session, uint32_t nexus, enum plane_down reason,
+		     const struct fault *fault);
+/** Fails the paths of a connection that the data plane keeps, or restores them if @fault is NULL. */
+void session_on_unreachable(struct session *session, const struct fault *fault);
+void session_on_async(struct session *session, const struct plane_async *async);
+
+/* session-stop.c */
+void session_free(struct session *session);
 /** Reports the result to the commands that wait for the session's login, and releases them. */
 void session_reply_to_logins(struct session *session, const char *detail,
 			     const struct fault *fault);
@@ -84,23 +165,9 @@ void session_remove_after_drain(struct session *session);
  */
 bool session_can_cancel_removal(const struct session *session);
 void session_cancel_removal(struct session *session);
-/** Called when all LUNs of the session have been scanned. Completes the waiting login commands. */
-void session_on_settled(struct session *session);
-
-/* session-retry.c */
-/** Restores the connection losses that the previous daemon has counted for @session. */
-void session_restore_losses(struct session *session);
-/** Schedules the next login after a backoff delay. @retry classifies the last failure. */
-void session_schedule_retry(struct session *session, enum iscsi_login_retry retry);
-void session_on_down(struct session *session, uint32_t nexus, enum plane_down reason,
-		     const struct fault *fault);
-/** Fails the paths of a connection that the data plane keeps, or restores them if @fault is NULL. */
-void session_on_unreachable(struct session *session, const struct fault *fault);
-/** Logs those of @deviations (enum iscsi_deviation) that are new for this session. */
-void session_report_deviations(struct session *session, uint32_t deviations);
-void session_on_async(struct session *session, const struct plane_async *async);
-int session_on_timer(sd_event_source *source, uint64_t usec, void *owner);
-void session_backoff_state(const struct session *session, struct backoff_state *out);
+void session_cancel_login(struct session *session);
+/** Moves I/O to other paths and logs out, at the request of a command or of the target. */
+void session_log_out(struct session *session, uint32_t drain_ms);
 
 /* session-ipsec.c */
 /** ipsec_applies_to - return true if @session is configured for @portal or was redirected to it. */
@@ -114,42 +181,7 @@ void ipsec_drop_plain(struct manager *manager);
 /* login-failures.c */
 void login_failure_count(struct manager *manager, const struct fault *fault);
 
-/* session-login.c; session_on_drain_attempt(): session-retry.c; session_log_out(): session.c */
-/** Handles a login that failed or could not be started. May free the session. */
-void session_on_failure(struct session *session, const struct fault *fault,
-			enum iscsi_login_retry retry);
-/** Sets the outgoing interface of a session from its binding, or from the route to @peer. */
-void session_find_interface(struct session *session, const union resolve_address *peer);
-/** Logs in as soon as the ISID is stored and login throttling allows it. */
-void session_connect(struct session *session, bool urgent);
-void session_cancel_login(struct session *session);
-void session_on_admitted(struct admission_request *request);
-/**
- * Resumes the reconnect or the removal after a drain attempt on a temporary connection. May free
- * the session.
- */
-void session_on_drain_attempt(struct session *session);
-/** Moves I/O to other paths and logs out, at the request of a command or of the target. */
-void session_log_out(struct session *session, uint32_t drain_ms);
-struct plane_session_timers session_timers(const struct session *session);
-/** Applies the current timers and scan mode of the session, which may have changed. */
-void session_apply_timers(struct session *session);
-/**
- * Fills @out for attaching the session to the data plane, with a new nexus number.
- * @names: storage that @out points to
- */
-void session_fill_config(struct session *session, struct plane_session_names *names,
-			 struct plane_session_config *out);
-/**
- * Returns true if the data plane keeps the session between connections. Logins then go through the
- * data plane.
- */
-bool session_kept_by_plane(const struct session *session);
-/** Returns whether @interface ("": any) reaches the session's numeric portal without a gateway. */
-bool session_is_on_link(const struct session *session, const char *interface);
-int session_plan(struct session *session, struct login_plan *plan, struct fault *fault);
-
-/* write-drain.c */
+/* drain/begin.c */
 /** How a connection has failed. All zero if that is not known. */
 struct write_drain_loss {
 	uint32_t foreign_recovery_s; /* see struct plane_session_stats */
@@ -158,6 +190,10 @@ struct write_drain_loss {
 };
 /** Starts or extends the write drain after @nexus has failed, if it had unacknowledged writes. */
 void write_drain_begin(struct session *session, uint32_t nexus, struct write_drain_loss loss);
+/** Creates a drain for each open-nexus record that a previous daemon left. */
+void crash_recovery_start(struct manager *manager, const struct store_image *image);
+
+/* drain/write-drain.c */
 /**
  * Called when the session has logged in again. In the same portal group, each path sends a barrier
  * after its probe. In another group, the drain can only time out.
@@ -179,8 +215,6 @@ uint32_t write_drain_barrier_timeout_ms(const struct session *session);
 bool write_drain_needs_no_login(const struct session *session);
 /** Returns true if the session is down only for its drain, and its portal was never silent. */
 bool write_drain_follows_reset(const struct session *session);
-/** Emits a warning that the data plane cannot hold the unacknowledged writes any longer. */
-void write_drain_on_hold_failed(const struct session *session, const struct fault *fault);
 /** Ends the wait of @lun, because the data plane has found that @nexus had no request to it. */
 void write_drain_on_lun_idle(const struct session *session, uint32_t nexus, uint64_t lun);
 /**
@@ -189,6 +223,10 @@ void write_drain_on_lun_idle(const struct session *session, uint32_t nexus, uint
  */
 void write_drain_detach_session(struct session *session);
 void write_drains_free(struct manager *manager);
+
+/* drain/tick.c */
+/** Emits a warning that the data plane cannot hold the unacknowledged writes any longer. */
+void write_drain_on_hold_failed(const struct session *session, const struct fault *fault);
 
 /* drain/outage.c */
 /**
@@ -207,12 +245,7 @@ void write_drain_delete_note(const struct session *session);
 /** Continues the previous daemon's drain. Call it after write_drain_begin() of an adopted session. */
 void write_drain_restore(struct session *session);
 
-/* crash-recovery.c */
-/**
- * Returns true if the session's writes can be executed after this daemon has exited. Such a session
- * needs an open-nexus record in the state database before it logs in.
- */
-bool session_needs_crash_recovery(const struct session *session);
+/* drain/crash-recovery.c */
 /** Fills in the key of the session's open-nexus record. The ISID is left zero. */
 void session_nexus_key(const struct session *session, struct store_isid *out);
 /** Fills in the current content of the session's open-nexus record. The caller stores it. */
@@ -232,8 +265,6 @@ void session_close_nexus(struct session *session);
  * unacknowledged writes. Afterwards the data plane accepts only close().
  */
 void crash_recovery_shutdown(struct manager *manager);
-/** Creates a drain for each open-nexus record that a previous daemon left. */
-void crash_recovery_start(struct manager *manager, const struct store_image *image);
 /**
  * Returns true if crash recovery may be keeping a map unpublished. The users of such a map are
  * unknown.
@@ -300,11 +331,6 @@ void login_update_acknowledgement(struct session *session);
 /** Returns true if a session to the discovery address has replaced the addresses of @target. */
 bool logins_use_fallback(const struct target *target);
 /**
- * Loads all records. Do this before creating sessions, because records reserve slots and keep
- * targets alive.
- */
-void logins_load(struct manager *manager, const struct store_image *image);
-/**
  * Stores a non-persistent login until the host reboots, so that a restarted daemon logs in again.
  * Called after a login or a change of options.
  */
@@ -331,10 +357,19 @@ void login_put_record(const struct session *session, uint64_t id,
 void login_remove_record(struct manager *manager, uint64_t id);
 /** Rewrites the session's record, if it has one, from the session's current state. */
 void login_store(const struct session *session);
+
+/* login-restore.c */
+/**
+ * Loads all records. Do this before creating sessions, because records reserve slots and keep
+ * targets alive.
+ */
+void logins_load(struct manager *manager, const struct store_image *image);
 /** Creates and connects a session for each stored login that has no adopted session. */
 void logins_start(struct manager *manager, const struct store_image *image);
 
 /* previous-credentials.c */
+/** Clears the warning about previous settings if the session no longer keeps any. */
+void previous_settings_clear_warning(struct session *session);
 /** Saves the credentials in @options as a fallback, after the session was given new ones. */
 void previous_credentials_save(struct session *session, const struct store_options *options);
 /**
@@ -350,13 +385,6 @@ void previous_secret_on_change(struct manager *manager, const struct secret_seal
  * not running.
  */
 void previous_secret_restore(struct session *session);
-/** Returns the initiator name that the target last accepted. */
-const char *previous_name_or_current(const struct session *session);
-/**
- * Before a login, switches the session to the initiator name to try, because the node may have been
- * renamed.
- */
-int previous_name_select(struct session *session, struct fault *fault);
 /**
  * After a failed login, selects the next mix of new and previous settings. Returns true to retry
  * immediately.
@@ -367,12 +395,6 @@ bool previous_credentials_try_next(struct session *session, enum iscsi_login_ret
  * Called after a successful login. Discards the previous credentials if the new ones were accepted.
  */
 void previous_credentials_on_login(struct session *session);
-/**
- * Called when all LUNs of the session have been scanned. Returns false if the session logs out to
- * retry with the previous initiator name, because the new one sees no LUNs. Many arrays accept any
- * login but present LUNs only to the names in an access list.
- */
-bool previous_name_on_settled(struct session *session);
 /** Returns the authentication method of the current or next login. */
 enum store_auth previous_credentials_auth(const struct session *session);
 /**
@@ -380,3 +402,16 @@ enum store_auth previous_credentials_auth(const struct session *session);
  * selected.
  */
 void previous_credentials_apply(const struct session *session, struct store_options *options);
+
+/* previous-name.c */
+/**
+ * Before a login, switches the session to the initiator name to try, because the node may have been
+ * renamed.
+ */
+int previous_name_select(struct session *session, struct fault *fault);
+/**
+ * Called when all LUNs of the session have been scanned. Returns false if the session logs out to
+ * retry with the previous initiator name, because the new one sees no LUNs. Many arrays accept any
+ * login but present LUNs only to the names in an access list.
+ */
+bool previous_name_on_settled(struct session *session);

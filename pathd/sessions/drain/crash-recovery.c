@@ -19,12 +19,6 @@
 #include "util/log.h"
 #include "maps/records/records.h"
 
-/* A data plane whose sessions outlive the daemon also keeps their writes in order. */
-bool session_needs_crash_recovery(const struct session *session)
-{
-	return !session_kept_by_plane(session);
-}
-
 /* ---- open-nexus records ---- */
 
 void session_nexus_key(const struct session *session, struct store_isid *out)
@@ -180,17 +174,6 @@ void crash_recovery_shutdown(struct manager *manager)
 }
 
 /* ---- recovery at startup ---- */
-
-void crash_recovery_start(struct manager *manager, const struct store_image *image)
-{
-	if (manager->setup.plane_ops->host ||
-	    manager->setup.config->session.reinstate_timeout_ms == 0 ||
-	    image->open_nexus_count == 0)
-		return;
-	unlisted_luns_init(manager);
-	for (size_t i = 0; i < image->open_nexus_count; i++)
-		crash_recovery_add_drain(manager, &image->open_nexuses[i]);
-}
 
 void crash_recovery_attach_session(struct session *session)
 {

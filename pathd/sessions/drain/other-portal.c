@@ -122,17 +122,6 @@ static void collect_routes(struct write_drain *drain, bool verified)
 	}
 }
 
-void write_drain_login_stop(struct write_drain *drain)
-{
-	login_driver_cancel(take(drain->other_portal.driver));
-	barrier_cancel(take(drain->other_portal.barrier));
-}
-
-bool write_drain_login_running(const struct write_drain *drain)
-{
-	return drain->other_portal.driver || drain->other_portal.barrier;
-}
-
 /* ---- the barrier ---- */
 
 static void try_next(struct write_drain *drain);

@@ -142,19 +142,6 @@ void drain_check_paths(const struct write_drain *drain, const struct write_drain
 			path_check_now(path);
 }
 
-/* After a long outage, the backoff and the connect timeout can each exceed reinstate-timeout. */
-void drain_reconnect(struct session *session)
-{
-	if (session->nexus.number != 0 || !session->nexus.wanted ||
-	    write_drain_login_running(session->drain) ||
-	    login_driver_is_connected(session->link.driver) ||
-	    manager_now_ms(session->nexus.manager) < session->retry.not_before_ms)
-		return;
-	session_cancel_login(session);
-	session->drain->other_portal.count = 0;
-	session_connect(session, true);
-}
-
 /* ---- I/O that the kernel holds ---- */
 
 /* Returns true if the maps of all undrained LUNs are blocked, and none of them can send I/O. */
