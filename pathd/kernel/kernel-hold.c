@@ -20,6 +20,9 @@
 #include <errno.h>
 
 #include "base/array.h"
+#include "pathd/scsi-cdb.h"
+
+#include "util/log.h"
 #include "util/timer.h"
 
 /*
@@ -35,6 +38,39 @@ static uint64_t now_ms(const struct plane *plane)
 {
 	return loop_now_ms(sd_event_source_get_event(plane->hold_timer));
 }
+
+/* For the debug log. A LUN that has no number keeps its encoding. */
+static unsigned long long lun_number(uint64_t lun)
+{
+	uint32_t number;
+
+	return scsi_lun_number(lun, &number) == 0 ? number : lun;
+}
+
+/* ---- hold reasons ---- */
+
+static const char *reason_name(enum kernel_hold_reason reason)
+{
+	return reason == IO_HOLD_WRITE_DRAIN ? "the write drain" : "a plain disk";
+}
+
+static void add_reason(struct kernel_session *session, enum kernel_hold_reason reason)
+{
+	assert(session->state == KERNEL_SESSION_DOWN);
+	if (!(session->hold.reasons & reason))
+		log_debug("hold %u: begin for %s", session->session_id, reason_name(reason));
+	session->hold.reasons |= reason;
+}
+
+static void remove_reason(struct kernel_session *session, enum kernel_hold_reason reason,
+			  const char *why)
+{
+	if (session->hold.reasons & reason)
+		log_debug("hold %u: end for %s: %s", session->session_id, reason_name(reason), why);
+	session->hold.reasons &= ~reason;
+}
+
+/* ---- the recovery timeout ---- */
 
 /* Returns the recovery_tmo with which no map resends a write too early while no daemon runs. */
 static uint32_t timeout_for_maps(struct plane *plane, const struct kernel_session *session)
@@ -61,12 +97,16 @@ static uint32_t timeout_for_plain_disks(const struct kernel_session *session)
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session)
 {
 	const uint32_t maps_s = session->mapped ? timeout_for_maps(plane, session) : 0;
+	const uint32_t before_s = kernel_hold_timeout(plane, session);
 	uint32_t plain_s = 0;
 
 	if (session->plain.timeout_s == maps_s) /* the adopted value was meant for the maps */
 		session->plain.timeout_s = 0;
 	if (!kernel_session_has_only_maps(session))
 		plain_s = timeout_for_plain_disks(session);
+	if (MAX_OF(maps_s, plain_s) != before_s)
+		log_debug("hold %u: recovery_tmo is %u s: maps need %u s, and plain disks %u s",
+			  session->session_id, MAX_OF(maps_s, plain_s), maps_s, plain_s);
 	session->manages_timeout = true;
 	netlink_sessions_hold(plane->kernel_sessions, session->session_id, MAX_OF(maps_s, plain_s));
 }
@@ -83,6 +123,8 @@ void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool
 	const uint32_t found_s = netlink_sessions_recovery_timeout(plane->kernel_sessions,
 								   session->session_id);
 
+	log_debug("hold %u: adopted %s, with a recovery_tmo of %u s", session->session_id,
+		  running ? "while logged in" : "in an outage", found_s);
 	/* A short timeout shows that the previous daemon found no plain disk. */
 	if (found_s <= PLANE_RECOVERY_MAPPED_S && session->has_port)
 		kernel_plain_disks_ignore_writes(plane, session);
@@ -101,7 +143,7 @@ void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session
 
 static void start_plain_wait(struct plane *plane, struct kernel_session *session)
 {
-	session->hold.reasons |= IO_HOLD_PLAIN_DISK;
+	add_reason(session, IO_HOLD_PLAIN_DISK);
 	session->hold.plain_until_ms = now_ms(plane) +
 				       kernel_hold_timeout(plane, session) * 1000ULL;
 	timer_set_earlier(plane->hold_timer, session->hold.plain_until_ms);
@@ -124,6 +166,9 @@ void kernel_session_update_hold(struct plane *plane, struct kernel_session *sess
 			  kernel_maps_use_port(plane, &session->port);
 	if (session->mapped == was_mapped)
 		return;
+	log_debug("hold %u: %s", session->session_id,
+		  session->mapped ? "a loaded table uses the session"
+				  : "no map uses the session any longer");
 	if (session->mapped) {
 		kernel_plain_disks_check(plane, session);
 	} else {
@@ -139,21 +184,23 @@ void kernel_session_update_hold(struct plane *plane, struct kernel_session *sess
 
 /*
  * For a disk in a map, the map's writes in flight decide. A disk that is used directly may always
- * have unacknowledged writes.
+ * have unacknowledged writes. Returns why the disk may have any, or NULL if it has none.
  */
-static bool may_have_unacked_writes(struct plane *plane, const struct kernel_session *session,
-				    dev_t device, bool adopted)
+static const char *find_unacked_cause(struct plane *plane, const struct kernel_session *session,
+				      dev_t device, bool adopted)
 {
 	/*
 	 * If the outage began before this daemon started, the map may have queued or failed the writes
 	 * already. sysfs does not count those as in flight.
 	 */
 	if (adopted && dm_maps_stalled(plane->kernel_maps, device, NULL, NULL))
-		return true;
+		return "its map had no active path at the adoption";
 	if (session->mapped && dm_maps_may_write("", device))
-		return true;
-	return !kernel_session_has_only_maps(session) &&
-	       dm_maps_device_held(plane->kernel_maps, device);
+		return "its map may have writes in flight";
+	if (!kernel_session_has_only_maps(session) &&
+	    dm_maps_device_held(plane->kernel_maps, device))
+		return "it is in use without a map";
+	return NULL;
 }
 
 static void find_unacked_luns(struct plane *plane, struct kernel_session *session, bool adopted)
@@ -165,9 +212,14 @@ static void find_unacked_luns(struct plane *plane, struct kernel_session *sessio
 	if (session->removal == KERNEL_REMOVAL_STARTED)
 		return;
 	disks_for_each(disk, plane->disks, &session->port) {
-		if (disk->device == 0 ||
-		    !may_have_unacked_writes(plane, session, disk->device, adopted))
+		const char *cause = disk->device != 0 ? find_unacked_cause(plane, session,
+									   disk->device, adopted)
+						      : NULL;
+
+		if (!cause)
 			continue;
+		log_debug("hold %u:%llu: the LUN needs a write drain: %s", session->session_id,
+			  lun_number(disk->lun), cause);
 		if (session->unacked_count++ == PLANE_UNACKED_LUNS_MAX)
 			return; /* a count above the limit means that the list is incomplete */
 		session->unacked_luns[session->unacked_count - 1] = disk->lun;
@@ -231,9 +283,17 @@ void kernel_hold_on_path_idle(void *owner, uint32_t session_id, uint32_t nexus, 
 {
 	struct plane *plane = owner;
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
+	const char *objection = NULL;
 
-	if (session && session->nexus == nexus && has_held_io(plane, session, lun) &&
-	    !kernel_lun_stalled(plane, session_id, lun))
+	if (!session || session->nexus != nexus)
+		return;
+	if (!has_held_io(plane, session, lun))
+		objection = "the kernel may have released its I/O";
+	else if (kernel_lun_stalled(plane, session_id, lun))
+		objection = "its map has no active path";
+	log_debug("hold %u:%llu: the failed path has no request%s%s", session_id, lun_number(lun),
+		  objection ? ", but " : "", objection ?: "");
+	if (!objection)
 		plane->events->session_lun_idle(plane->owner, session_id, nexus, lun);
 }
 
@@ -291,8 +351,11 @@ static void end_barrier(struct plane *plane, struct kernel_session *session, siz
 	const struct kernel_barrier barrier = session->barriers[index];
 
 	session->barriers[index] = session->barriers[--session->barrier_count];
-	if (barrier.throttling)
-		set_depth(plane, session, barrier.lun, false);
+	if (!barrier.throttling)
+		return;
+	log_debug("hold %u:%llu: restore the queue depth: the barrier is no longer outstanding",
+		  session->session_id, lun_number(barrier.lun));
+	set_depth(plane, session, barrier.lun, false);
 }
 
 void kernel_session_barrier(struct plane *plane, uint32_t session_id, uint64_t lun, bool out)
@@ -322,6 +385,9 @@ static uint64_t throttle_overdue(struct plane *plane, struct kernel_session *ses
 		struct kernel_barrier *barrier = &session->barriers[i];
 
 		if (barrier->throttle_at_ms <= now) {
+			if (!barrier->throttling)
+				log_debug("hold %u:%llu: throttle the LUN: the barrier is overdue",
+					  session->session_id, lun_number(barrier->lun));
 			barrier->throttling = true;
 			barrier->throttle_at_ms = now + THROTTLE_AFTER_MS;
 			set_depth(plane, session, barrier->lun, true);
@@ -342,8 +408,10 @@ void kernel_barriers_end(struct plane *plane, struct kernel_session *session)
 void kernel_hold_failed(struct plane *plane, const struct kernel_session *session,
 			const struct fault *fault)
 {
-	if (kernel_session_is_draining(session) && session->mapped)
-		plane->events->session_hold_failed(plane->owner, session->session_id, fault);
+	if (!kernel_session_is_draining(session) || !session->mapped)
+		return;
+	log_debug("hold %u: cannot hold the I/O: %s", session->session_id, fault->text);
+	plane->events->session_hold_failed(plane->owner, session->session_id, fault);
 }
 
 /* The first extension covers the whole wait of iscsid, in case the daemon exits during the drain. */
@@ -366,13 +434,16 @@ static uint32_t next_extension_s(struct plane *plane, const struct kernel_sessio
  * Extends the hold only for a mapped session. Disks that are used directly keep their own timeout,
  * but the session is checked again because it may still get a map.
  */
-static void extend_hold(struct plane *plane, struct kernel_session *session, uint64_t now)
+static void extend_hold(struct plane *plane, struct kernel_session *session, uint64_t now,
+			const char *why)
 {
 	const uint32_t more_s = session->mapped ? next_extension_s(plane, session, now)
 						: PLANE_RECOVERY_MAPPED_S;
 
-	if (session->mapped)
+	if (session->mapped) {
+		log_debug("hold %u: extend by %u s: %s", session->session_id, more_s, why);
 		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, more_s);
+	}
 	session->hold.drain_until_ms = now + more_s * 1000ULL;
 }
 
@@ -391,13 +462,19 @@ static void report_hold_expired(struct plane *plane, const struct kernel_session
  * other paths. Without a map the I/O has no other path, so it stays held until the next login.
  */
 static void clear_hold(struct plane *plane, struct kernel_session *session,
-		       enum kernel_hold_reason reason)
+		       enum kernel_hold_reason reason, const char *why)
 {
 	const bool is_last = session->hold.reasons == reason;
 
-	session->hold.reasons &= ~reason;
-	if (!is_last || !session->mapped)
+	remove_reason(session, reason, why);
+	if (!is_last)
 		return;
+	if (!session->mapped) {
+		log_debug("hold %u: leave the I/O in the kernel: no map uses the session",
+			  session->session_id);
+		return;
+	}
+	log_debug("hold %u: release the I/O to the maps", session->session_id);
 	assert(session->kind == PLANE_FOUND_ISCSI); /* see kernel-port-timeouts.c */
 	netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, 0);
 	disks_realloc_requests(plane->disks, &session->port);
@@ -409,7 +486,7 @@ static void check_plain_wait(struct plane *plane, struct kernel_session *session
 		timer_set_earlier(plane->hold_timer, session->hold.plain_until_ms);
 		return;
 	}
-	clear_hold(plane, session, IO_HOLD_PLAIN_DISK);
+	clear_hold(plane, session, IO_HOLD_PLAIN_DISK, "recovery_tmo has expired");
 	kernel_maps_touch_session(plane, session->session_id); /* table loads were deferred */
 }
 
@@ -427,7 +504,7 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 		if (session->hold.drain_until_ms < now)
 			report_hold_expired(plane, session, now);
 		if (session->hold.drain_until_ms <= now + HOLD_MARGIN_MS)
-			extend_hold(plane, session, now);
+			extend_hold(plane, session, now, "the write drain is still running");
 		timer_set_earlier(plane->hold_timer,
 				  MIN_OF(session->hold.drain_until_ms - HOLD_MARGIN_MS,
 					 throttle_overdue(plane, session, now)));
@@ -448,7 +525,7 @@ static uint32_t choose_outage_timeout(struct plane *plane, struct kernel_session
 
 	if (foreign_s > 0)
 		kernel_s = MIN_OF(kernel_s, foreign_s);
-	session->hold.reasons &= ~IO_HOLD_PLAIN_DISK;
+	remove_reason(session, IO_HOLD_PLAIN_DISK, "the disks are checked again");
 	kernel_plain_disks_check(plane, session);
 	kernel_hold_update_timeout(plane, session);
 	hold_s = kernel_hold_timeout(plane, session);
@@ -474,9 +551,9 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 	if (!kernel_session_has_only_maps(session))
 		netlink_sessions_start_hold(plane->kernel_sessions, session->session_id);
 	find_unacked_luns(plane, session, adopted);
-	session->hold.reasons |= IO_HOLD_WRITE_DRAIN;
+	add_reason(session, IO_HOLD_WRITE_DRAIN);
 	if (session->unacked_count == 0) {
-		kernel_hold_end_drain(plane, session);
+		kernel_hold_end_drain(plane, session, "no LUN has unacknowledged writes");
 		return;
 	}
 	session->hold.since_ms = now;
@@ -485,8 +562,10 @@ void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint
 		check_idle_paths(plane, session);
 	/* pathd detects a silent failure before the kernel would, so the timer has started early. */
 	started_early = silent && kernel_session_has_only_maps(session);
-	if (kernel_s == 0 || started_early)
-		extend_hold(plane, session, now);
+	if (kernel_s == 0)
+		extend_hold(plane, session, now, "the kernel's remaining time is unknown");
+	else if (started_early)
+		extend_hold(plane, session, now, "the connection has failed silently");
 	timer_set_earlier(plane->hold_timer, session->hold.drain_until_ms - HOLD_MARGIN_MS);
 }
 
@@ -505,8 +584,12 @@ static void release_protected_writes(struct plane *plane, const struct kernel_se
 		const bool is_protected = path && path->map->spec.protected &&
 					  dm_map_has_device(path->map, disk->device);
 
-		if (is_protected && had_unacked_writes(session, disk->lun))
-			disks_delete(plane->disks, &session->port, disk->lun);
+		if (!is_protected || !had_unacked_writes(session, disk->lun))
+			continue;
+		log_debug(
+			"hold %u:%llu: delete the disk to release its writes: the next login may lack the reservation key",
+			session->session_id, lun_number(disk->lun));
+		disks_delete(plane->disks, &session->port, disk->lun);
 	}
 }
 
@@ -518,12 +601,12 @@ bool kernel_hold_is_releasing(void *owner, uint32_t session_id)
 	return session && session->has_port && disks_are_deleting(plane->disks, &session->port);
 }
 
-void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session)
+void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session, const char *why)
 {
 	kernel_barriers_end(plane, session);
 	if (session->hold.reasons & IO_HOLD_PLAIN_DISK)
 		release_protected_writes(plane, session);
-	clear_hold(plane, session, IO_HOLD_WRITE_DRAIN);
+	clear_hold(plane, session, IO_HOLD_WRITE_DRAIN, why);
 	/* table loads may have waited for this */
 	if (session->unacked_count > 0)
 		kernel_maps_touch_session(plane, session->session_id);
@@ -546,7 +629,7 @@ void kernel_hold_on_down(struct plane *plane, struct kernel_session *session)
 void kernel_hold_on_up(struct kernel_session *session)
 {
 	session->hold.plain_until_ms = 0;
-	session->hold.reasons &= ~IO_HOLD_PLAIN_DISK;
+	remove_reason(session, IO_HOLD_PLAIN_DISK, "the kernel resends the I/O after the login");
 }
 
 /* ---- plane_ops ---- */
@@ -599,10 +682,13 @@ void kernel_session_drained(struct plane *plane, uint32_t session_id, uint32_t n
 {
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 
-	if (!session || session->nexus > nexus)
+	if (!session)
 		return;
-	if (lun)
+	if (session->nexus > nexus)
+		log_debug("hold %u: ignore the drain of nexus %u: the session has nexus %u",
+			  session_id, nexus, session->nexus);
+	else if (lun)
 		kernel_session_barrier(plane, session_id, *lun, false);
 	else
-		kernel_hold_end_drain(plane, session);
+		kernel_hold_end_drain(plane, session, "the manager has released the writes");
 }

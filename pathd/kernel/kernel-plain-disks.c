@@ -7,7 +7,9 @@
 #include "kernel.h"
 
 #include <stdio.h>
+#include <string.h>
 
+#include "util/log.h"
 #include "util/shortage.h"
 #include "util/timer.h"
 
@@ -41,14 +43,18 @@ static void find_plain_disk(struct plane *plane, struct kernel_session *session,
 {
 	const unsigned int failures = shortage_failures();
 	const struct disk *disk, *found = NULL;
+	const char *name;
 
 	/* Visit every disk, because each check also samples the disk's write counter. */
 	disks_for_each(disk, plane->disks, &session->port)
 		if (disk->device != 0 && is_in_use(plane, session, disk, probe) && !found)
 			found = disk;
-	if (shortage_failures() == failures)
-		snprintf(session->plain.disk, sizeof(session->plain.disk), "%s",
-			 found ? found->name : "");
+	name = found ? found->name : "";
+	if (shortage_failures() != failures || strcmp(name, session->plain.disk) == 0)
+		return;
+	log_debug("hold %u: %s is in use without a map", session->session_id,
+		  found ? name : "no disk");
+	snprintf(session->plain.disk, sizeof(session->plain.disk), "%s", name);
 }
 
 void kernel_plain_disks_check(struct plane *plane, struct kernel_session *session)

@@ -13,6 +13,8 @@
 
 #include "base/array.h"
 
+#include "util/log.h"
+
 #define FAST_IO_FAIL_DEFAULT_S 5 /* as in multipath.conf(5) */
 #define DEV_LOSS_DEFAULT_S 600U  /* likewise */
 #define DEV_LOSS_MARGIN_S 5      /* our limit: the no-path timer must expire first */
@@ -80,6 +82,10 @@ void kernel_port_update_timeouts(struct plane *plane, struct kernel_session *ses
 		return;
 	listed = combine_maps(plane, session->session_id, &wanted);
 	session->mapped = (listed && was_mapped) || kernel_maps_use_port(plane, &session->port);
+	if (session->mapped != was_mapped)
+		log_debug("hold %u: %s", session->session_id,
+			  session->mapped ? "a loaded table uses the port"
+					  : "no map uses the port any longer");
 	if (!session->mapped)
 		session->plain.disk[0] = '\0';
 	else if (!was_mapped)

@@ -55,6 +55,9 @@ void kernel_session_drop_port(struct plane *plane, struct kernel_session *sessio
 	session->has_port = false;
 	session->manages_timeout = false;
 	session->mapped = false;
+	if (session->hold.reasons != 0)
+		log_debug("hold %u: end: the session no longer has a SCSI host",
+			  session->session_id);
 	session->hold = (struct kernel_hold){ 0 };
 	session->plain = (struct kernel_plain_disks){ 0 };
 	kernel_teardown_schedule(plane);
@@ -301,7 +304,7 @@ int kernel_login_open(struct plane *plane, uint32_t session_id, int fd,
 	struct kernel_session *session = kernel_session_find(plane, session_id);
 
 	if (session)
-		kernel_hold_end_drain(plane, session);
+		kernel_hold_end_drain(plane, session, "a login begins");
 	return netlink_sessions_login_open(plane->kernel_sessions, session_id, fd, events, owner,
 					   fault);
 }
@@ -316,7 +319,7 @@ int kernel_login_connect(struct plane *plane, const struct plane_connection *con
 		return fault_set(fault, -EOPNOTSUPP,
 				 "the kernel module for iSER is not loaded; run `modprobe ib_iser`");
 	if (session)
-		kernel_hold_end_drain(plane, session);
+		kernel_hold_end_drain(plane, session, "a login begins");
 	return netlink_sessions_connect(plane->kernel_sessions, connection, fault);
 }
 

@@ -40,6 +40,7 @@ dm_maps_lib = static_library(
     'message.c',
     'lookup.c',
     'map-job.c',
+    'map-log.c',
     'map.c',
     'maps.c',
     'callbacks.c',

@@ -12,6 +12,7 @@
 
 #include "base/cleanup.h"
 
+#include "util/log.h"
 #include "util/memory.h"
 #include "util/timer.h"
 
@@ -147,8 +148,10 @@ static void on_alarm(struct pool_job *job)
 
 void dm_map_stop_alarm(struct dm_map *map)
 {
-	if (map->outage.alarm)
-		pool_cancel(map->maps->alarms, &map->outage.alarm->job);
+	if (!map->outage.alarm)
+		return;
+	log_debug("dm %s: cancel the no-path timer", map->uuid);
+	pool_cancel(map->maps->alarms, &map->outage.alarm->job);
 	map->outage.alarm = NULL;
 }
 
@@ -159,6 +162,8 @@ void dm_map_set_alarm(struct dm_map *map, uint64_t at_ms)
 	if (map->outage.alarm && map->outage.alarm_ms == at_ms)
 		return;
 	dm_map_stop_alarm(map);
+	log_debug("dm %s: the no-path timer stops the queueing in %lld ms", map->uuid,
+		  (long long)(at_ms - dm_maps_now_ms(map->maps)));
 	alarm = new_message(map, &(struct dm_message){ .kind = DM_MESSAGE_NO_QUEUE });
 	alarm->job.run = run_alarm;
 	alarm->job.done = on_alarm;

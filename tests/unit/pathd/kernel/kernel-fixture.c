@@ -558,6 +558,7 @@ int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *faul
 		return fault_set(fault, the_fixture->refusal, "refused");
 	map->size_sectors = size_sectors;
 	dm_map_note_paths(map);
+	dm_map_log_changes(map);
 	*given = *map;
 	given->path_count = 0;
 	if (map->path_count > 0)

@@ -19,6 +19,7 @@
 #include "pathd/dsm-verdict.h"
 #include "pathd/scsi-cdb.h"
 
+#include "debug-log.h"
 #include "kernel-fixture.h"
 #include "kernel/kernel.h"
 #include "util/timer.h"
@@ -515,6 +516,28 @@ static void unacked_io_is_held_until_writes_are_drained(void **state)
 	assert_state();
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	assert_state();
+}
+
+static void hold_logs_each_decision_once_with_its_reason(void **state)
+{
+	take_log();
+	fixture_run(&fixture, 11000); /* two checks for plain disks */
+	assert_string_equal(take_log(), "");
+	fixture.disks[0].writes = true;
+	fixture_down(&fixture, 1, 1);
+	assert_string_equal(
+		take_log(),
+		"kernel: session 1, nexus 1: up -> down: reset\n"
+		"hold 1:5: the LUN needs a write drain: its map may have writes in flight\n"
+		"hold 1: begin for the write drain\n");
+	fixture_run(&fixture, 10000);
+	assert_string_equal(take_log(),
+			    "hold 1: extend by 12 s: the write drain is still running\n");
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	assert_string_equal(take_log(),
+			    "hold 1: end for the write drain: the manager has released the writes\n"
+			    "hold 1: release the I/O to the maps\n");
 }
 
 #define MANY_DISKS (PLANE_UNACKED_LUNS_MAX + 2)
@@ -2295,6 +2318,7 @@ int main(void)
 		TEST_WITH_MAP(unreachable_session_delays_loads_and_gets_no_commands),
 		TEST_WITH_MAP(commands_count_as_slow_for_a_while_after_a_timeout),
 		TEST_WITH_MAP(unacked_io_is_held_until_writes_are_drained),
+		TEST_WITH_MAP(hold_logs_each_decision_once_with_its_reason),
 		TEST_WITH_MAP(only_luns_with_writes_are_reported_as_unacked),
 		TEST_WITH_MAP(unacked_lun_list_is_truncated_at_the_limit),
 		TEST_WITH_MAP(unacked_reads_are_not_held),
