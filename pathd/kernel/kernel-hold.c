@@ -514,7 +514,8 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 /*
  * Checks for plain disks once more, because one may have come into use since the last poll.
- * @kernel_s: as for kernel_hold_begin(). Returns the value that applies after the check.
+ * @kernel_s is how long the kernel holds the I/O without an extension, or 0 if that is unknown.
+ * Returns that time as it is after the check.
  */
 static uint32_t choose_outage_timeout(struct plane *plane, struct kernel_session *session,
 				      uint32_t kernel_s)

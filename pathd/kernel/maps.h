@@ -56,10 +56,16 @@ struct dm_maps_events {
 	void (*path_failed)(void *owner, uint32_t map_id, uint32_t path_id);
 	/** The result of dm_path_check_idle(), if the path has no request. */
 	void (*path_idle)(void *owner, uint32_t session_id, uint32_t nexus, uint64_t lun);
-	/** Like map_load_error() and map_remove_failed() in struct plane_events. */
+	/**
+	 * The map cannot be loaded as published, and the reconciler will retry. The code is -EBUSY
+	 * if a disk is in use, -EINPROGRESS if another program has suspended the map, -ECANCELED if
+	 * it has loaded another type of table, -ETIME if the load hangs, and -ELOOP if repeated
+	 * attempts have had no lasting effect. Other codes come from the kernel.
+	 */
 	void (*load_failed)(void *owner, uint32_t map_id, const struct fault *fault);
+	/** dm_map_remove() has failed (-EBUSY: the map is open), and the map remains. */
 	void (*remove_failed)(void *owner, uint32_t map_id, const struct fault *fault);
-	/** A new table has been loaded; see dm_maps_any_device(). */
+	/** A new table has been loaded, or a job has cleared a lasting error of load_failed(). */
 	void (*loaded)(void *owner, uint32_t map_id);
 	/** Another program has created a map with this disk. Called for each disk of its table. */
 	void (*disk_mapped)(void *owner, dev_t device);
@@ -101,10 +107,17 @@ struct dm_map *dm_map_configure(struct dm_maps *maps, const struct plane_map_con
  * call can fail, and the map then stays unpublished.
  */
 int dm_map_publish(struct dm_map *map, uint64_t size_sectors, struct fault *fault);
-/** Removes a published map from the kernel; see plane_ops.map_remove. */
+/**
+ * Removes a published map from the kernel. removed() or remove_failed() follows.
+ * @force: if the map is open, fail its I/O and remove it at its last close
+ */
 void dm_map_remove(struct dm_map *map, bool force);
 
-/** See map_abandon() in pathd/plane.h. */
+/**
+ * Removes the unpublished pre-existing map with this WWID after its last close, unless it is
+ * published before. Does nothing if there is no such map.
+ * @force: it will never be published; remove it by force together with its last disk instead
+ */
 void dm_maps_abandon(struct dm_maps *maps, const char *wwid, bool force);
 
 /** Reports that the kernel has removed the device, so no table may refer to it any more. */
@@ -171,16 +184,24 @@ bool dm_path_seems_idle(const struct kernel_path *path);
  */
 void dm_maps_hold(struct dm_maps *maps, bool held);
 
+/** Gets the latest counters of a published map. Returns false if there is no such map. */
 bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map_stats *out);
+/** Gets the latest counters of a path. Returns false if no published map lists that path. */
 bool dm_maps_path_stats(const struct dm_maps *maps, uint32_t map_id, uint32_t path_id,
 			struct plane_path_stats *out);
-/** Implements read_counters() of struct plane_host_ops. */
+/**
+ * Reads the I/O counters of a published map, or of PLANE_ALL_MAPS, from sysfs or /proc. Does not
+ * wait for storage.
+ */
 void dm_maps_read_counters(struct dm_maps *maps, uint32_t map_id);
 /** Gets the map's device name, such as "dm-3", or "" while it has none. */
 void dm_maps_device(const struct dm_maps *maps, uint32_t map_id, char name[32]);
 /** Returns whether the map's device node exists under the right name. */
 bool dm_maps_has_node(const struct dm_maps *maps, uint32_t map_id);
-/** Like dm_maps_has_node(), but the map's table must also have all usable paths. */
+/**
+ * Returns whether the map's device node exists under the right name, and its table has all usable
+ * paths. After a failed load, the node is sufficient.
+ */
 bool dm_maps_ready(const struct dm_maps *maps, uint32_t map_id);
 
 /**
@@ -202,7 +223,10 @@ void dm_map_find_user(struct dm_map *map);
 void dm_maps_visit_found(const struct dm_maps *maps,
 			 void (*visit)(void *owner, const char *name, const char *wwid),
 			 void *owner);
-/** The same for those that still exist and are neither published nor abandoned. */
+/**
+ * Calls @visit with the name and WWID of each pre-existing map that still exists, and is neither
+ * published, abandoned nor being removed.
+ */
 void dm_maps_visit_unpublished(const struct dm_maps *maps,
 			       void (*visit)(void *owner, const char *name, const char *wwid),
 			       void *owner);
@@ -211,5 +235,8 @@ void dm_maps_visit_unpublished(const struct dm_maps *maps,
  * valid until the next call.
  */
 const char *dm_maps_found_with(const struct dm_maps *maps, dev_t device);
-/** See map_unadopted() in pathd/plane.h. Reads sysfs. */
+/**
+ * Describes the unpublished pre-existing map with this WWID. Returns false if there is none, or if
+ * it has no table. Reads sysfs.
+ */
 bool dm_maps_unadopted(const struct dm_maps *maps, const char *wwid, struct plane_found_map *out);

@@ -17,7 +17,7 @@
  * - Either logout, if commands do not complete or the connection fails first: down() with another
  *   reason. The kernel session remains.
  * - netlink_sessions_destroy(): if the session is not attached, the disks are removed and gone()
- *   follows. Otherwise it acts like a logout without @keep.
+ *   follows. Otherwise the disks are removed, then Logout, down(LOGOUT) and gone().
  * - Another program destroys the session, or iscsid takes an adopted one back: down(), then gone().
  *
  * The session can be attached again with a socket that was logged in from user space only after
@@ -41,8 +41,8 @@ struct netlink_sessions_events {
 	 */
 	void (*attached)(void *owner, uint32_t session_id, uint32_t nexus, uint32_t host);
 	/**
-	 * Like plane_events.session_down. Also called for a failed attach, whose @nexus never
-	 * worked.
+	 * The connection of @nexus is closed, and the kernel holds or fails its I/O. Also called
+	 * for a failed attach, whose @nexus never worked.
 	 */
 	void (*down)(void *owner, uint32_t session_id, uint32_t nexus, enum plane_down reason,
 		     const struct fault *fault);
@@ -83,12 +83,18 @@ int netlink_sessions_open(const struct plane_config *config,
 void netlink_sessions_close(struct netlink_sessions *sessions);
 
 /**
- * Implements plane_ops.session_attach. The first call creates the kernel session, and a call after
- * login_open() restarts the existing one. Completes with attached() or down().
+ * netlink_sessions_attach - hand a socket in the full-feature phase to the kernel.
+ * @fd: owned by this function, also on failure
+ *
+ * The first call creates the kernel session, and a call after login_open() restarts the existing
+ * one. Returns 0, and attached() or down() follows. Otherwise returns in @fault -EINVAL (a value is
+ * out of range), -EBUSY (the kernel session is not logging in) or -ECONNRESET (the iSER connection
+ * was closed).
  */
 int netlink_sessions_attach(struct netlink_sessions *sessions,
 			    const struct plane_session_config *config,
 			    const struct iscsi_negotiated *negotiated, int fd, struct fault *fault);
+/** Changes the timeouts. They reach the kernel now if the session is up. */
 void netlink_sessions_retime(struct netlink_sessions *sessions, uint32_t session_id,
 			     const struct plane_session_timers *timers);
 /**
@@ -109,7 +115,10 @@ void netlink_sessions_check_window(struct netlink_sessions *sessions, uint32_t s
 				   uint32_t waited_ms);
 /** Closes the connection. The kernel session remains, and its disks wait for a login. */
 void netlink_sessions_drop(struct netlink_sessions *sessions, uint32_t session_id);
-/** Destroys the session as described above. No callback follows if it does not exist. */
+/**
+ * Removes the disks and the kernel session, with a logout if it is logged in. gone() follows,
+ * unless the session does not exist.
+ */
 void netlink_sessions_destroy(struct netlink_sessions *sessions, uint32_t session_id);
 
 /**
@@ -127,16 +136,29 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 			   const struct plane_session_config *config, uint32_t key,
 			   struct fault *fault);
 
-/*
- * As in struct plane_ops. The PDUs passed to received() have the task tag of the caller's request.
+/**
+ * netlink_sessions_login_open - start a login on an existing kernel session.
+ * @fd: a connected socket, which the caller still owns
+ * @events: the PDUs passed to received() have the task tag of the caller's request
+ *
+ * Returns 0; finish with netlink_sessions_login_close(). Otherwise returns in @fault -ENOENT (there
+ * is no kernel session), -EBUSY (it is in use or being removed), -EOPNOTSUPP (it uses iSER), or the
+ * errno of duplicating @fd.
  */
 int netlink_sessions_login_open(struct netlink_sessions *sessions, uint32_t session_id, int fd,
 				const struct plane_login_events *events, void *owner,
 				struct fault *fault);
+/**
+ * Starts an iSER connection. Returns a non-blocking socket that the caller owns, or a negative
+ * errno in @fault. The socket first delivers an int, which is 0 or the errno of the connect, and
+ * then carries Login and Text PDUs.
+ */
 int netlink_sessions_connect(struct netlink_sessions *sessions,
 			     const struct plane_connection *connection, struct fault *fault);
+/** Sends one padded PDU of a login. Returns 0, -ENOENT (no login is open) or -EMSGSIZE. */
 int netlink_sessions_login_send(struct netlink_sessions *sessions, uint32_t session_id,
 				const uint8_t *pdu, size_t length);
+/** Stops the callbacks of the login, and closes its connection unless that has been attached. */
 void netlink_sessions_login_close(struct netlink_sessions *sessions, uint32_t session_id);
 /** Returns whether a login has a connection, on which the kernel could soon send I/O. */
 bool netlink_sessions_is_logging_in(const struct netlink_sessions *sessions, uint32_t session_id);
@@ -145,6 +167,7 @@ bool netlink_sessions_is_logging_in(const struct netlink_sessions *sessions, uin
  * leave the host. That is not the case with iSER, or if the session was adopted without its socket.
  */
 bool netlink_sessions_is_closed(const struct netlink_sessions *sessions, uint32_t session_id);
+/** Gets the counters of the session. Returns false if it does not exist. */
 bool netlink_sessions_stats(struct netlink_sessions *sessions, uint32_t session_id,
 			    struct plane_session_stats *out);
 
@@ -165,7 +188,10 @@ bool netlink_sessions_host(const struct netlink_sessions *sessions, uint32_t ses
  * also fails the I/O that is currently waiting.
  */
 void netlink_sessions_hold(struct netlink_sessions *sessions, uint32_t session_id, uint32_t hold_s);
-/** The current value of netlink_sessions_hold(); UINT32_MAX means no timeout. */
+/**
+ * Returns the session's recovery_tmo in seconds, as adopted or last set. UINT32_MAX means no
+ * timeout. Returns 0 if the session does not exist.
+ */
 uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessions,
 					   uint32_t session_id);
 /**

@@ -48,7 +48,10 @@ struct block_stats_files {
 	size_t count;
 };
 
-/** Like block_stats_read(), but keep the descriptor at @index of @files for the next call. */
+/**
+ * Read the counters of @device, and keep the descriptor at @index of @files for the next call. Sets
+ * all counters to zero if the device no longer exists.
+ */
 void block_stats_reread(struct block_stats_files *files, size_t index, dev_t device,
 			struct block_stats *out);
 

@@ -47,18 +47,20 @@ void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid
 
 /**
  * holder_find_map - find the first device-mapper holder of @device whose UUID @matches accepts.
- * @text: as in holder_find(); unchanged if no holder matches
+ * @text: receives the holder, as in "sdb is used by dm-0 (vg-root)"; unchanged if none matches
+ *
+ * Returns whether there is such a holder.
  */
 bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid), void *owner,
 		     char *text, size_t size);
 
 /**
  * holder_find_user - find a user of a device-mapper device, or of the volumes on it.
- * @since_ms: as for opener_find()
+ * @since_ms: CLOCK_MONOTONIC; a scan of /proc that began after this time is reused
  * @text: receives the user; unchanged if the device is not open
  *
  * Returns false if there is no user except unopened partitions and linear or striped volumes. @text
- * then names one of those. May block like opener_find().
+ * then names one of those. May block while it examines every open file of the host.
  */
 bool holder_find_user(const struct device *device, uint64_t since_ms, char *text, size_t size);
 

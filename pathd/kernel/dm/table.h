@@ -100,9 +100,12 @@ struct dm_table_lists {
 };
 
 /**
- * dm_table_parse_any - like dm_table_parse(), for tools that only display a table.
+ * dm_table_parse_any - parse the parameters of a multipath target, for tools that only display it.
+ * @lists: receives the features and the hardware handler
  *
  * The table may have more than POLICY_PATHS_MAX paths, so pass it only to dm_status_apply().
+ * Returns 0 and a table in *out that the caller frees, or in @fault -EINVAL (not a multipath table)
+ * or -ENOMEM.
  */
 int dm_table_parse_any(const char *text, struct dm_table **out, struct dm_table_lists *lists,
 		       struct fault *fault);

@@ -12,8 +12,8 @@
 struct memory_holder;
 
 /**
- * Like text_file_write(), for a sysfs attribute that waits for SCSI commands. Blocks, but the thread
- * can be killed. Writes directly if no process can be created.
+ * Writes @value to a sysfs attribute that waits for SCSI commands. Returns 0 or a negative errno.
+ * Blocks, but the thread can be killed. Writes directly if no process can be created.
  */
 int waiter_write(const char *path, const char *value);
 
