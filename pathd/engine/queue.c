@@ -85,7 +85,7 @@ void map_on_no_path(struct worker *worker, struct engine_map *map)
 		break;
 	case PLANE_NO_PATH_FAIL:
 		if (awaits_check(worker, map))
-			arm_no_path_timer(worker, no_path, PLANE_HOLD_CHECK_MS);
+			arm_no_path_timer(worker, no_path, PLANE_NO_PATH_CHECK_MS);
 		else
 			expire(worker, map);
 		break;

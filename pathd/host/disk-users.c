@@ -236,7 +236,7 @@ void disk_describe_holder(const char *dir, const char *holder, char *text, size_
 		snprintf(text, size, "%s is used by %s (%s)", name, holder, map);
 }
 
-static bool is_held(struct disk_uses *uses, const char *dir, char *text, size_t size)
+static bool has_user(struct disk_uses *uses, const char *dir, char *text, size_t size)
 {
 	cleanup(closedirp) DIR *holders = open_holders(dir);
 	const char *holder = next_holder(holders);
@@ -254,7 +254,7 @@ static bool is_held(struct disk_uses *uses, const char *dir, char *text, size_t 
 }
 
 /* Each partition is a subdirectory of the disk in sysfs, named after the disk plus a number. */
-static bool is_partition_held(struct disk_uses *uses, const char *dir, char *text, size_t size)
+static bool has_partition_user(struct disk_uses *uses, const char *dir, char *text, size_t size)
 {
 	cleanup(closedirp) DIR *entries = SHORTAGE_RETRY(NULL, opendir(dir));
 	const char *disk = basename(dir);
@@ -265,14 +265,14 @@ static bool is_partition_held(struct disk_uses *uses, const char *dir, char *tex
 		if (strncmp(entry->d_name, disk, strlen(disk)) == 0 &&
 		    snprintf(partition, sizeof(partition), "%s/%s", dir, entry->d_name) <
 			    PATH_MAX &&
-		    is_held(uses, partition, text, size))
+		    has_user(uses, partition, text, size))
 			return true;
 	return false;
 }
 
 bool disk_find_user(struct disk_uses *uses, const char *dir, char *text, size_t size)
 {
-	return is_held(uses, dir, text, size) || is_partition_held(uses, dir, text, size);
+	return has_user(uses, dir, text, size) || has_partition_user(uses, dir, text, size);
 }
 
 bool deleted_disk_has_user(const char *name, dev_t device, uint64_t since_ms)

@@ -198,7 +198,7 @@ static const char *find_unacked_cause(struct plane *plane, const struct kernel_s
 	if (session->mapped && dm_maps_may_write("", device))
 		return "its map may have writes in flight";
 	if (!kernel_session_has_only_maps(session) &&
-	    dm_maps_device_held(plane->kernel_maps, device))
+	    dm_maps_device_has_other_user(plane->kernel_maps, device))
 		return "it is in use without a map";
 	return NULL;
 }

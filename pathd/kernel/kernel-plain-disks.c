@@ -28,7 +28,7 @@ static bool is_in_use(struct plane *plane, const struct kernel_session *session,
 		disks_ignore_writes(plane->disks, disk->device);
 		return false;
 	}
-	if (dm_maps_device_held(plane->kernel_maps, disk->device)) {
+	if (dm_maps_device_has_other_user(plane->kernel_maps, disk->device)) {
 		disks_ignore_writes(plane->disks, disk->device);
 		/* The holder may be a map whose table another thread has just loaded. */
 		return disks_is_plain(plane->disks, disk->device);
@@ -117,13 +117,14 @@ static bool needs_removed_disks(struct plane *plane, const struct dm_map *map)
 {
 	if (map->kernel.device.exists || map->spec.options.allow_direct_use)
 		return true;
-	if (plane->kernel_maps->held) /* the path whose disk is in use may not be adopted yet */
+	if (plane->kernel_maps->adopting) /* the path whose disk is in use may not be adopted yet */
 		return false;
 	for (size_t i = 0; i < map->path_count; i++) {
 		const struct kernel_path *path = &map->paths[i];
 
 		if (dm_map_path_is_active(path) ||
-		    (path->device != 0 && dm_maps_device_held(plane->kernel_maps, path->device)))
+		    (path->device != 0 &&
+		     dm_maps_device_has_other_user(plane->kernel_maps, path->device)))
 			return false;
 	}
 	return true;

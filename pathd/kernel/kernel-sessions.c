@@ -68,7 +68,8 @@ static bool has_direct_user(struct plane *plane, const struct disk_port *port)
 	const struct disk *disk;
 
 	disks_for_each(disk, plane->disks, port)
-		if (disk->device != 0 && dm_maps_device_held(plane->kernel_maps, disk->device))
+		if (disk->device != 0 &&
+		    dm_maps_device_has_other_user(plane->kernel_maps, disk->device))
 			return true;
 	return false;
 }

@@ -144,7 +144,7 @@ bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
 		     bool (*is_down)(void *owner, dev_t device), void *owner);
 
 /** Returns whether the device is used directly: mounted, as swap, or by LVM. Reads /proc. */
-bool dm_maps_device_held(struct dm_maps *maps, dev_t device);
+bool dm_maps_device_has_other_user(struct dm_maps *maps, dev_t device);
 
 /**
  * dm_maps_check_device - check whether the device is used other than through a published map. Reads
@@ -179,10 +179,10 @@ void dm_path_check_idle(const struct kernel_path *path, uint32_t nexus);
 bool dm_path_seems_idle(const struct kernel_path *path);
 
 /**
- * While @held is true, maps that existed before dm_maps_open() keep their tables. It is initially
- * true.
+ * While @adopting is true, maps that existed before dm_maps_open() keep their tables. It is
+ * initially true.
  */
-void dm_maps_hold(struct dm_maps *maps, bool held);
+void dm_maps_set_adopting(struct dm_maps *maps, bool adopting);
 
 /** Gets the latest counters of a published map. Returns false if there is no such map. */
 bool dm_maps_stats(const struct dm_maps *maps, uint32_t map_id, struct plane_map_stats *out);

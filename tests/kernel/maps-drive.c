@@ -7,7 +7,7 @@
  * Reads one command per line from stdin, and prints one line for each event, prefixed with
  * CLOCK_MONOTONIC in milliseconds. Commands:
  * - publish ID NAME WWID SECTORS POLICY fail|queue|TIMEOUT_MS PATH…
- * - remove ID | force ID | fail DEVICE… | forget DEVICE | uses DEVICE | hold | release | found
+ * - remove ID | force ID | fail DEVICE… | forget DEVICE | uses DEVICE | adopt | release | found
  * - expect WWID fail|queue|TIMEOUT_MS | refresh-users ID | device ID | stats ID
  * - path-stats ID PATH | sync WORD | trim
  *
@@ -260,8 +260,8 @@ static void dispatch_command(struct drive *drive, char **words, size_t count)
 		dm_maps_device_removed(maps, device_of(first));
 	else if (strcmp(word, "uses") == 0)
 		print_line("uses %s", dm_maps_use_device(maps, device_of(first)) ? "yes" : "no");
-	else if (strcmp(word, "hold") == 0 || strcmp(word, "release") == 0)
-		dm_maps_hold(maps, word[0] == 'h');
+	else if (strcmp(word, "adopt") == 0 || strcmp(word, "release") == 0)
+		dm_maps_set_adopting(maps, word[0] == 'a');
 	else if (strcmp(word, "found") == 0)
 		dm_maps_visit_found(maps, print_found, NULL);
 	else if (strcmp(word, "expect") == 0 && count > 2)

@@ -39,7 +39,7 @@ bool holder_is_gone(dev_t device);
 bool holder_is_other_disk(dev_t device, uint64_t sequence);
 
 /**
- * holder_visit_maps - call @visit with the UUID of each device-mapper device that holds @device.
+ * holder_visit_maps - call @visit with the UUID of each device-mapper device that uses @device.
  *
  * The UUID is "" for a holder that has none.
  */

@@ -223,7 +223,7 @@ struct dm_maps *dm_maps_new(const struct plane_config *config, const struct dm_m
 	maps->manager = config->owner;
 	maps->events = events;
 	maps->owner = owner;
-	maps->held = true;
+	maps->adopting = true;
 	maps->control_fd = -1;
 	list_init(&maps->all);
 	list_init(&maps->callbacks);

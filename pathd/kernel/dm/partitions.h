@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Handle the partition maps that kpartx created on a multipath map. Each of them holds the map
+ * Handle the partition maps that kpartx created on a multipath map. Each of them keeps the map
  * open. These functions may block for as long as a disk delays I/O.
  */
 #pragma once

@@ -22,7 +22,7 @@ struct exclusive_open_job {
 	uint64_t requested_ms;
 	bool opens;   /* try the O_EXCL open */
 	dev_t device; /* search for its writer; 0: do not */
-	bool held;
+	bool has_exclusive_user;
 	char writer[OPENER_TEXT_SIZE];
 };
 
@@ -40,7 +40,7 @@ static void run_open(struct pool_job *pool_job)
 
 	if (job->device != 0)
 		opener_find("", job->device, true, job->requested_ms, job->writer);
-	job->held = job->opens && exclusive_open_is_busy(&job->address);
+	job->has_exclusive_user = job->opens && exclusive_open_is_busy(&job->address);
 }
 
 static void on_opened(struct pool_job *pool_job)
@@ -54,7 +54,7 @@ static void on_opened(struct pool_job *pool_job)
 	if (!sdev || !sdev->opening) /* another disk may have reused the address */
 		return;
 	sdev->opening = false;
-	sdev->held = job->held;
+	sdev->has_exclusive_user = job->has_exclusive_user;
 	if (job->device == 0)
 		return;
 	strcpy(sdev->writer, job->writer);
@@ -93,7 +93,7 @@ int disks_check_free(struct disks *disks, dev_t device, bool mapped, uint64_t si
 	if (!sdev || sdev->deleting)
 		return 0;
 	known = sdev->checked_ms >= since_ms;
-	has_user = (sdev->held && !mapped) || sdev->writer[0];
+	has_user = (sdev->has_exclusive_user && !mapped) || sdev->writer[0];
 	if (known && !has_user)
 		return 0;
 	if (sdev->writer[0])

@@ -38,7 +38,7 @@ int sysfs_visit_devices(void (*visit)(void *owner, const struct disk_address *ad
 /** Read the state of a device. Returns DISK_OFFLINE if the device does not exist. */
 enum disk_state sysfs_read_state(const struct disk_address *address);
 
-/** Return true if a map of pathd or multipathd holds the block device @name of this SCSI device. */
+/** Return true if a map of pathd or multipathd uses the block device @name of this SCSI device. */
 bool sysfs_is_mapped(const struct disk_address *address, const char *name);
 
 /** Return the size of the block device @name in 512-byte sectors, or 0 if it does not exist. */

@@ -79,11 +79,11 @@ bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe)
 	usage->writes = writes;
 	usage->skip_writes = false;
 	/* A probe can make a simultaneous mount fail with EBUSY, so an idle, free disk gets none. */
-	if (probe && (sdev->held || reads + writes != usage->probed_ios)) {
+	if (probe && (sdev->has_exclusive_user || reads + writes != usage->probed_ios)) {
 		usage->probed_ios = reads + writes;
 		probe_exclusive_open(disks, sdev);
 	}
-	if (sdev->held)
+	if (sdev->has_exclusive_user)
 		ignore_writes(usage);
-	return sdev->held || now_ms < usage->busy_until_ms;
+	return sdev->has_exclusive_user || now_ms < usage->busy_until_ms;
 }

@@ -663,9 +663,9 @@ bool dm_maps_stalled(const struct dm_maps *maps, dev_t device,
 	return the_fixture->disks[device - 1].stalled;
 }
 
-bool dm_maps_device_held(struct dm_maps *maps, dev_t device)
+bool dm_maps_device_has_other_user(struct dm_maps *maps, dev_t device)
 {
-	return the_fixture->disks[device - 1].held;
+	return the_fixture->disks[device - 1].has_other_user;
 }
 
 void dm_map_find_user(struct dm_map *map)
@@ -675,7 +675,7 @@ void dm_map_find_user(struct dm_map *map)
 
 int dm_maps_check_device(struct dm_maps *maps, dev_t device, uint64_t since_ms, struct fault *fault)
 {
-	if (dm_maps_device_held(maps, device))
+	if (dm_maps_device_has_other_user(maps, device))
 		return fault_set(fault, -EBUSY, "mounted");
 	return dm_maps_use_device(maps, device) ? 0 : -ENOENT;
 }
@@ -684,7 +684,7 @@ bool dm_map_has_device(const struct dm_map *map, dev_t device)
 {
 	for (size_t i = 0; i < the_fixture->given[map->map_id].path_count; i++)
 		if (the_fixture->given_paths[map->map_id][i].device == device)
-			return !the_fixture->disks[device - 1].held;
+			return !the_fixture->disks[device - 1].has_other_user;
 	return false;
 }
 
@@ -695,15 +695,15 @@ bool dm_maps_any_device(const struct dm_maps *maps, bool (*fits)(void *owner, de
 		for (size_t i = 0; i < the_fixture->given[map].path_count; i++) {
 			const dev_t device = the_fixture->given_paths[map][i].device;
 
-			if (!the_fixture->disks[device - 1].held && fits(owner, device))
+			if (!the_fixture->disks[device - 1].has_other_user && fits(owner, device))
 				return true;
 		}
 	return false;
 }
 
-void dm_maps_hold(struct dm_maps *maps, bool held)
+void dm_maps_set_adopting(struct dm_maps *maps, bool adopting)
 {
-	the_fixture->actual.found_maps_released = !held;
+	the_fixture->actual.found_maps_released = !adopting;
 }
 
 void dm_maps_expect(struct dm_maps *maps, const char *identity, enum plane_no_path no_path,

@@ -105,7 +105,7 @@ struct fixture_state {
 struct fixture_disk {
 	bool there;
 	bool in_use;         /* result of dm_maps_use_device() */
-	bool held;           /* held by another user, so it is kept out of tables */
+	bool has_other_user; /* which keeps it out of tables */
 	int opens;           /* result of disks_check_free() */
 	bool writes;         /* result of dm_maps_may_write() */
 	bool seems_idle;     /* result of dm_path_seems_idle() */

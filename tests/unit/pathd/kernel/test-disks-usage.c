@@ -141,13 +141,13 @@ static void writes_of_a_known_user_are_ignored(void **state)
 
 static void disk_is_free_when_its_exclusive_user_closes_it(void **state)
 {
-	sdev->held = true;
+	sdev->has_exclusive_user = true;
 	assert_true(in_use());
 	host.writes = 5;
 	assert_true(in_use());
 	assert_int_equal(host.probes, 2);
 	host.writes = 6;
-	sdev->held = false;
+	sdev->has_exclusive_user = false;
 	assert_false(in_use());
 }
 

@@ -612,7 +612,7 @@ static bool reports_idle_lun(enum idle_obstacle obstacle, uint32_t ms)
 	disk->offline = obstacle == IDLE_EXPIRED_BEFORE;
 	if (obstacle == IDLE_PLAIN_DISK) {
 		fixture_disk(&fixture, 2, 1, 6, SECTORS);
-		fixture.disks[2].held = true;
+		fixture.disks[2].has_other_user = true;
 	}
 	disk->writes = true;
 	fixture_down_for(&fixture, 1, 1, PLANE_DOWN_TIMEOUT);
@@ -741,7 +741,7 @@ static void slow_ordered_read_throttles_paths_without_map(void **state)
 	fixture_up(&fixture, 1, 1);
 	fixture_up(&fixture, 2, 2);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
-	fixture.disks[0].held = true;
+	fixture.disks[0].has_other_user = true;
 	fixture_accept_state(&fixture);
 	fixture_down(&fixture, 1, 1);
 	plane_kernel.session_barrier(fixture.plane, 1, 5, true);
@@ -1120,7 +1120,7 @@ static void disk_is_opened_only_if_no_user_is_known(void **state)
 	fixture.disks[2].opens = -EBUSY;
 	assert_int_equal(plane_kernel.host->check_disks(fixture.plane, 1, NULL, 1, &fault), -EBUSY);
 	assert_non_null(strstr(fault.text, "is opened exclusively"));
-	fixture.disks[0].held = true;
+	fixture.disks[0].has_other_user = true;
 	assert_int_equal(plane_kernel.host->check_disks(fixture.plane, 1, NULL, 1, &fault), -EBUSY);
 	assert_string_equal(fault.text, "mounted");
 	assert_int_equal(plane_kernel.host->check_disks(fixture.plane, 2, NULL, 1, &fault), 0);
@@ -1542,7 +1542,7 @@ static void directly_used_disk_is_not_claimed(void **state)
 {
 	fixture_find(&fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
-	fixture.disks[0].held = true;
+	fixture.disks[0].has_other_user = true;
 	fixture_accept_state(&fixture);
 	assert_int_equal(adopt(1, 1, fixture.nexuses[1].key), 0);
 	expect_adopted(1, 2, PHASE_WAITING);
@@ -1556,7 +1556,7 @@ static void directly_used_disk_is_not_claimed(void **state)
 	fixture.maps_events->load_failed(fixture.owner, 1, &(struct fault){ .code = -EBUSY });
 	expect_map(1)->load_error = -EBUSY;
 	assert_state();
-	fixture.disks[0].held = false;
+	fixture.disks[0].has_other_user = false;
 	fixture.maps_events->loaded(fixture.owner, 1);
 	expect_lun(1, 5)->claimed = true;
 	expect_mapped(1);
@@ -1571,7 +1571,7 @@ static void io_hold_time_is_unchanged_for_directly_used_disk(void **state)
 
 	fixture_find(&fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
-	fixture.disks[0].held = true;
+	fixture.disks[0].has_other_user = true;
 	assert_int_equal(adopt(1, 1, fixture.nexuses[0].key), 0);
 	fixture_attached(&fixture, 1, 1);
 	fixture_accept_state(&fixture);
@@ -1588,7 +1588,7 @@ static void foreign_disks_of_a_mapped_lun_are_claimed(void **state)
 	fixture_up(&fixture, 1, 1);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
 	fixture.other = makedev(8, 77);
-	fixture.disks[0].held = true;
+	fixture.disks[0].has_other_user = true;
 	fixture_map(1, paths, 1, 5);
 	fixture_accept_state(&fixture);
 	publish(1, 1);
@@ -1596,7 +1596,7 @@ static void foreign_disks_of_a_mapped_lun_are_claimed(void **state)
 	assert_state();
 	/* the map layer checks whether it is in use */
 	assert_int_equal(fixture.given[1].other_count, 1);
-	fixture.disks[0].held = false;
+	fixture.disks[0].has_other_user = false;
 	fixture.maps_events->loaded(fixture.owner, 1);
 	expect_marker("naa.6001", fixture.other);
 	expect_mapped(1);
@@ -1805,7 +1805,7 @@ static void load_port_map(uint32_t map_id, enum plane_no_path no_path, uint32_t 
 	struct plane_map_config config = fixture_map(map_id, paths, 1, 4 + map_id);
 
 	config.spec.no_path = no_path;
-	config.spec.no_path_timeout_ms = PLANE_HOLD_MS;
+	config.spec.no_path_timeout_ms = PLANE_NO_PATH_MS;
 	config.spec.options.fast_io_fail_s = fast_io_fail_s;
 	config.spec.options.dev_loss_s = dev_loss_s;
 	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, NULL), 0);
@@ -1854,17 +1854,17 @@ static void port_with_a_plain_disk_keeps_its_original_timeouts(void **state)
 {
 	struct plane_session_stats stats;
 
-	fixture.disks[2].held = true;
+	fixture.disks[2].has_other_user = true;
 	fixture.port_status.hold_s = 120;
 	load_port_map(1, PLANE_NO_PATH_FAIL, 5, 0);
 	assert_port_timeouts(0, 0);
 	assert_true(plane_kernel.session_stats(fixture.plane, 1, &stats));
 	assert_string_equal(stats.plain_disk, "sdc");
 	assert_int_equal(stats.recovery_timeout_s, 120);
-	fixture.disks[2].held = false;
+	fixture.disks[2].has_other_user = false;
 	fixture_run(&fixture, 6000);
 	assert_port_timeouts(5, 600);
-	fixture.disks[2].held = true;
+	fixture.disks[2].has_other_user = true;
 	fixture_run(&fixture, 6000);
 	assert_port_timeouts(0, 0);
 }
@@ -2029,7 +2029,7 @@ static void first_map_keeps_the_adopted_timeout_of_a_mounted_disk(void **state)
 {
 	fixture_find(&fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
-	add_plain_disk()->held = true;
+	add_plain_disk()->has_other_user = true;
 	fixture.recovery_timeout_s = 900;
 	assert_int_equal(adopt(1, 1, fixture.nexuses[0].key), 0);
 	fixture_attached(&fixture, 1, 1);
@@ -2050,7 +2050,7 @@ static void disk_mounted_just_before_an_outage_waits_for_the_login(void **state)
 	const struct plane_login_events none = { 0 };
 	uint64_t lun;
 
-	add_plain_disk()->held = true;
+	add_plain_disk()->has_other_user = true;
 	fixture_down(&fixture, 1, 1);
 	expect_table(1, "FA");
 	expect_lost(1, 1);
@@ -2084,13 +2084,13 @@ static bool drain_deletes_disk(bool protected, bool writes)
 
 static void cluster_disk_is_deleted_after_the_drain_if_a_plain_disk_is_used(void **state)
 {
-	add_plain_disk()->held = true;
+	add_plain_disk()->has_other_user = true;
 	assert_true(drain_deletes_disk(true, true));
 }
 
 static void cluster_disk_without_writes_is_not_deleted(void **state)
 {
-	add_plain_disk()->held = true;
+	add_plain_disk()->has_other_user = true;
 	assert_false(drain_deletes_disk(true, false));
 }
 
@@ -2102,7 +2102,7 @@ static void cluster_disk_is_not_deleted_if_the_plain_disk_is_unused(void **state
 
 static void disk_without_reservations_is_not_deleted(void **state)
 {
-	add_plain_disk()->held = true;
+	add_plain_disk()->has_other_user = true;
 	assert_false(drain_deletes_disk(false, true));
 }
 
@@ -2123,7 +2123,8 @@ static void unused_disks_and_other_devices_keep_fast_failover(void **state)
 	fixture_disk(&fixture, 3, 1, 7, SECTORS);
 	fixture.disks[3].disk.device = 0; /* an enclosure */
 	fixture_disk(&fixture, 4, 1, 8, SECTORS);
-	fixture.disks[4].held = fixture.disks[4].in_use = true; /* by a map that is being loaded */
+	fixture.disks[4].has_other_user = fixture.disks[4].in_use =
+		true; /* by a map that is being loaded */
 	fixture_down(&fixture, 1, 1);
 	expect_table(1, "FA");
 	expect_lost(1, 0);
@@ -2134,12 +2135,12 @@ static void unused_disks_and_other_devices_keep_fast_failover(void **state)
 
 static void poll_updates_the_timeout_when_use_begins_or_ends(void **state)
 {
-	add_plain_disk()->held = true;
+	add_plain_disk()->has_other_user = true;
 	fixture_down(&fixture, 1, 1);
 	fixture_up(&fixture, 1, 3);
-	fixture.disks[PLAIN].held = false;
+	fixture.disks[PLAIN].has_other_user = false;
 	fixture_disk(&fixture, 3, 2, 6, SECTORS);
-	fixture.disks[3].held = true;
+	fixture.disks[3].has_other_user = true;
 	fixture_run(&fixture, 5100);
 	expect_session(1)->recovery_timeout_s = 6;
 	expect_session(2)->recovery_timeout_s = 120;
@@ -2163,7 +2164,7 @@ static void map_io_is_released_when_the_long_timeout_expires(void **state)
 
 static void long_timeout_does_not_release_io_during_a_write_drain(void **state)
 {
-	add_plain_disk()->held = true;
+	add_plain_disk()->has_other_user = true;
 	adopt_with_map(0, 7);
 	fixture_accept_state(&fixture);
 	fixture_down(&fixture, 1, 1);
@@ -2191,12 +2192,12 @@ static void hold_is_extended_if_an_adopted_session_gets_a_map_during_the_drain(v
 {
 	fixture_find(&fixture);
 	fixture_disk(&fixture, 0, 1, 5, SECTORS);
-	fixture.disks[0].held = true;
+	fixture.disks[0].has_other_user = true;
 	fixture.recovery_timeout_s = 120;
 	assert_int_equal(adopt(1, 1, fixture.nexuses[0].key), 0);
 	fixture_attached(&fixture, 1, 1);
 	fixture_down(&fixture, 1, 1);
-	fixture.disks[0].held = false;
+	fixture.disks[0].has_other_user = false;
 	fixture_map(1, paths, 1, 5);
 	publish(1, 1);
 	fixture_accept_state(&fixture);
@@ -2208,7 +2209,7 @@ static void hold_is_extended_if_an_adopted_session_gets_a_map_during_the_drain(v
 /* 16 s is what the previous daemon used to extend a hold. */
 static void restart_in_an_outage_does_not_fail_a_mounted_disk(void **state)
 {
-	add_plain_disk()->held = true;
+	add_plain_disk()->has_other_user = true;
 	adopt_with_map(1, 16);
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	expect_adopted(1, 2, PHASE_WAITING);
@@ -2251,7 +2252,7 @@ static void configured_recovery_timeout_applies_once_pathd_has_set_one(void **st
 
 static void destroyed_session_holds_no_io(void **state)
 {
-	add_plain_disk()->held = true;
+	add_plain_disk()->has_other_user = true;
 	fixture_down(&fixture, 1, 1);
 	fixture_gone(&fixture, 1);
 	fixture_turn(&fixture);
@@ -2264,7 +2265,7 @@ static void destroyed_session_holds_no_io(void **state)
 
 static void plain_disk_has_few_retries_for_a_while_after_a_timeout(void **state)
 {
-	add_plain_disk()->held = true;
+	add_plain_disk()->has_other_user = true;
 	fixture_down(&fixture, 1, 1);
 	fixture_up(&fixture, 1, 3);
 	assert_false(usage_of(1, 1).has_few_retries);
@@ -2274,7 +2275,7 @@ static void plain_disk_has_few_retries_for_a_while_after_a_timeout(void **state)
 	assert_true(usage_of(1, 1).has_few_retries);
 	assert_false(usage_of(1, UINT64_MAX - 1).has_few_retries);
 	assert_false(usage_of(2, 1).has_few_retries);
-	fixture.disks[PLAIN].held = false;
+	fixture.disks[PLAIN].has_other_user = false;
 	fixture_run(&fixture, 5100);
 	assert_false(usage_of(1, 1).has_few_retries);
 }

@@ -325,11 +325,11 @@ static void shorter_no_path_timeout_starts_at_reload(void **state)
 	load_config(fixture, login_config(fixture, ""));
 	fixture_run(fixture, NULL);
 	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_TIMEOUT);
-	assert_true(fixture_map(fixture, NULL)->no_path_timeout_ms >= PLANE_HOLD_MS + 50);
+	assert_true(fixture_map(fixture, NULL)->no_path_timeout_ms >= PLANE_NO_PATH_MS + 50);
 	for (unsigned int i = 0; i < FIXTURE_PORTALS; i++)
 		fixture->portals[i].behavior = FIXTURE_PORTAL_ACCEPTS;
 	fixture_run(fixture, has_four_up);
-	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, PLANE_HOLD_MS);
+	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, PLANE_NO_PATH_MS);
 }
 
 static struct fixture_command_result log_in(struct fixture *fixture,

@@ -176,7 +176,7 @@ static void no_path_fail_waits_for_an_untested_path(void **state)
 	fixture->no_unacked_writes = true;
 	fixture_log_in(fixture, NULL);
 	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_TIMEOUT);
-	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, PLANE_HOLD_CHECK_MS);
+	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, PLANE_NO_PATH_CHECK_MS);
 	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
 		take_down(fixture, id);
 	assert_true(is_enabled(fixture, 1));
@@ -197,7 +197,7 @@ static void no_path_fail_waits_for_a_marginal_path(void **state)
 	RUN_UNTIL(fixture, fixture_map(fixture, NULL)->has_reserve);
 	assert_false(is_enabled(fixture, 1));
 	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_TIMEOUT);
-	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, PLANE_HOLD_CHECK_MS);
+	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, PLANE_NO_PATH_CHECK_MS);
 	for (uint32_t id = 2; id <= FIXTURE_PORTALS; id++)
 		take_down(fixture, id);
 	assert_true(is_enabled(fixture, 1));
