@@ -40,6 +40,8 @@ static const char *path_reason(const struct dm_map *map, const struct kernel_pat
 		return "the manager has not enabled it";
 	if (path->size_sectors < map->size_sectors)
 		return "its disk is smaller than the map";
+	if (!path->listed)
+		return "its disk was removed, or belongs to another path";
 	if (path->history.trial == PATH_KEPT_FAILED)
 		return "it has failed after the no-path deadline";
 	if (path->history.failed)
