@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Runs the simulation of the kernel data plane on COUNT seeds.
+# Usage: kernel-plane.sh BUILD FIRST-SEED COUNT
+. "$(dirname "$0")/lib.sh"
+
+program=$1/tests/unit/pathd/kernel/simulation/simulate-kernel
+name="the kernel data plane keeps its rules for $3 seeds"
+if "$program" "$2" "$3" >&2; then
+	ok "$name"
+else
+	not_ok "$name" "repeat a seed with: SIMULATION_LOG=1 $program SEED"
+	fatal "the simulation of the kernel data plane failed"
+fi

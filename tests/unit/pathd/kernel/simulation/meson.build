@@ -1,0 +1,18 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# The simulation of the kernel data plane; tests/fuzz/kernel-plane.sh runs it. The linker takes a
+# file from the libraries only if the simulation does not define its functions.
+executable(
+  'simulate-kernel',
+  files(
+    'fake-dm.c',
+    'fake-netlink.c',
+    'fake-scsi.c',
+    'links.c',
+    'main.c',
+    'manager.c',
+    'requests.c',
+    'rules.c',
+    'stubs.c',
+  ),
+  dependencies : [kernel_glue_dep, kernel_sessions_dep, dm_maps_dep, virtual_time_dep],
+)
