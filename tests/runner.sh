@@ -37,8 +37,9 @@ fails_once wrong-data 'echo "not ok read: differs"; echo "fatal: wrong data"'
 fails_once sanitizer 'echo "ERROR: AddressSanitizer: heap-use-after-free" >&2; exit 1'
 fails_once killed 'kill -SEGV $$'
 with_checks='work=$PATHD_TEST_LOGS; . tests/lib/checks.sh; ok start'
-script all open-fault "$with_checks; expected_failure 'known bug' equals sum 1 2; [ -z \"\$scenario_failed\" ]"
-script all fixed-fault "$with_checks; expected_failure 'known bug' equals sum 2 2"
+script all open-fault "$with_checks; expected_failure 'known bug' 'found .1' equals sum 1 2; [ -z \"\$scenario_failed\" ]"
+script all other-fault "$with_checks; expected_failure 'known bug' 'found .1' equals sum 3 2"
+script all fixed-fault "$with_checks; expected_failure 'known bug' 'found .1' equals sum 2 2"
 script long-broken crashes 'kill -KILL $$'
 script long-working lasts 'echo "ok one"'
 
@@ -67,6 +68,7 @@ equals "and are not retried" "$(attempts wrong-data) $(attempts sanitizer) $(att
 equals "an expected failure does not fail the tests" "$(in_ci=true run open-fault)" "0 1 passed, 0 failed, 0 skipped"
 equals "it is listed above the last line" "$(tail -n 2 "$work/output" | head -n 1)" \
 	"expected failure: open-fault: sum: found '1', expected '2' (known bug)"
+equals "an expected failure with another reason is a failure" "$(run other-fault)" "1 1 passed, 1 failed, 0 skipped"
 equals "an expected failure that passes is a failure" "$(run fixed-fault)" "1 1 passed, 1 failed, 0 skipped"
 equals "and is not retried" "$(attempts fixed-fault)" 1
 equals "a part of the long tier that crashes is a failure" "$(run --long broken)" "1 0 passed, 1 failed, 0 skipped"

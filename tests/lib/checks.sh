@@ -25,17 +25,20 @@ fatal_on_success() {
 	"$@"
 	[ "$checked_status" != 0 ] || fatal "I/O that must fail was acknowledged: $2"
 }
-# expected_failure FAULT CHECK...: runs one check such as "equals ..." that fails because of the open fault
-# which FAULT describes, and prints "xfail NAME: reason (FAULT)". A check that passes is a failure.
+# expected_failure FAULT PATTERN CHECK...: runs one check such as "equals ..." that fails because of the open
+# fault which FAULT describes, and prints "xfail NAME: reason (FAULT)". The reason must match PATTERN, which
+# is the symptom of that fault. A check that passes, or fails for another reason, is a failure.
 expected_failure() {
-	local earlier=${scenario_failed:-} failure
-	"${@:2}" >"$work/expected.out"
+	local earlier=${scenario_failed:-} name=$4 failure
+	"${@:3}" >"$work/expected.out"
 	scenario_failed=$earlier
-	if failure=$(grep -am1 '^not ok ' "$work/expected.out"); then
-		echo "xfail ${failure#not ok } ($1)"
-	else
+	if ! failure=$(grep -am1 '^not ok ' "$work/expected.out"); then
 		not_ok "$1" "the check did not fail; remove expected_failure if the fault is fixed"
 		fatal "unexpected pass: $1"
+	elif grep -aqE -- "$2" <<<"${failure#"not ok $name: "}"; then
+		echo "xfail ${failure#not ok } ($1)"
+	else
+		not_ok "${failure#not ok }" "the expected failure has the reason '$2'"
 	fi
 }
 # check NAME COMMAND…: COMMAND must succeed. If it fails, its output is reported as the reason.

@@ -24,7 +24,7 @@ mkdir "$work/a/devices.d"
 printf '[device "FreeBSD/*"]\nquirks = isolates-keys\n' >"$work/a/devices.d/istgt.conf"
 on a ctl reload >&2
 check "with isolates-keys, monitor succeeds" agent a monitor
-expected_failure "a preempt on istgt removes only one of two adjacent registrations" \
+expected_failure "a preempt on istgt removes only one of two adjacent registrations" "has a key again" \
 	check "with isolates-keys, the first fence succeeds" agent a off b
 # During a reset, istgt itself closes the initiator's other connection.
 at_most "the connection that sent the reset is kept" "$(on a ctl session list --json | jq '[.sessions[].drops] | add')" 1

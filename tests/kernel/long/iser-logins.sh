@@ -85,7 +85,8 @@ test_logins() {
 	kill_pathd
 	start_pathd
 	end_pathd
-	expected_failure "a crash during a connect leaks its endpoint" equals "no endpoint survives a crash" "$(ls /sys/class/iscsi_endpoint)" ""
+	expected_failure "a crash during a connect leaks its endpoint" "^found '(ep-)?[0-9]+'" \
+		equals "no endpoint survives a crash" "$(ls /sys/class/iscsi_endpoint)" ""
 }
 
 # LIO warns if pathd disconnects before the adapter has acknowledged the Logout Response. That is a race.

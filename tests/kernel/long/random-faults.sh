@@ -194,7 +194,8 @@ expect_no_marginal_path() { expect "no path is marginal" json_matches 0 'all(.pa
 expect_second_incident() {
 	local rule="each incident follows from an injected fault"
 	expected_failure "a probe that times out before its connection does gives a plain disk a second incident" \
-		check "$rule" grep -q "^ok .*$rule" "$work/rules.log"
+		"path-failed; wait 0.0 s; disk sd[a-z]+: cannot read" \
+		equals "$rule" "$(sed -n "s/^not ok .*$rule: //p" "$work/rules.log")" ""
 	sed -i "/$rule/d" "$work/rules.log"
 }
 # Prints the CPU time of the running pathd and its predecessors, in units of 10 ms.

@@ -22,6 +22,7 @@ is_reported() {
 		nap 3
 		has_problem path-slow >/dev/null && return 0
 	done
+	echo "the status is $(ctl status --json | jq -r .state)"
 	return 1
 }
 
@@ -30,7 +31,7 @@ in_target tc qdisc add dev t1 root netem delay 10ms
 in_target tc qdisc add dev t2 root netem delay 300ms
 spawn load.log qemu-img bench -w -f raw -t none -i native -d 8 -s 4k -c 10000000 "/dev/mapper/$map"
 expected_failure "with failover, a slow path to a LUN with several target ports and no ALUA is not reported" \
-	check "the slow path is reported" is_reported
+	"the status is ok" check "the slow path is reported" is_reported
 equals "no write has used the other target port" "$(first_path_writes)" 0
 check "the policy changes to round-robin" ctl policy set "$map" round-robin --reset
 check "the slow path is then reported" is_reported

@@ -55,7 +55,7 @@ check "under load, the status promises no deadline" wait_until 3 json_matches 0 
 	'any(.problems[]; .impact | test("queued while pathd retries"))' ctl status
 nap 6
 expected_failure "other reads keep restarting the no-path timeout of a read that fails on every path" \
-	check "under load, the read fails at the deadline" test -e "$work/result"
+	"still waiting" equals "under load, the read fails at the deadline" "$(cat "$work/result" || echo still waiting)" 1
 # Stopping the queueing would end that read, but also the others.
 equals "under load, the reads of other sectors get no error" "$(cat "$work/load-errors")" ""
 kill $load

@@ -78,8 +78,8 @@ start_a "[map]" "fast-io-fail-tmo = 120s"
 check "the next daemon sets a timeout that outlasts a reconnect" wait_until 30 eval 'is_recovered && timeouts_are 120'
 check "the target runs another slow write" begin_slow_write other
 check "iscsid reconnects its session" reconnect "$k"
-expected_failure "the kernel resends a write before the path has its key, as under multipathd" \
-	check "the write succeeds" wait "$writer"
+expected_failure "the kernel resends a write before the path has its key, as under multipathd" "^[1-9][0-9]* conflicts" \
+	check "the write succeeds" eval 'wait "$writer" || ! echo "$(conflicts) conflicts"'
 check "both paths have their keys" wait_until 30 is_recovered
 check "later writes succeed" write 20
 

@@ -54,6 +54,6 @@ intact check "the plain disk has survived" dd "if=/dev/$plain" of=/dev/null bs=4
 check "the next write succeeds" write
 check "the status has no problem" wait_until 10 ctl status --check
 expected_failure "a daemon that starts during an outage does not release the writes of a session with a plain disk" \
-	check "a write succeeds if the session fails while no daemon runs" write_during_restart
+	"Invalid exchange" check "a write succeeds if the session fails while no daemon runs" write_during_restart
 check "the path returns" wait_until 10 has_active "$map" 1
 umount "$work/plain"
