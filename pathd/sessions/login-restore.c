@@ -58,9 +58,12 @@ static bool is_obsolete(struct manager *manager, const struct store_login *store
 {
 	const struct target *target = target_find(manager, stored->target_name);
 	const bool has_record = target && login_record_at(target, stored->slot);
+	const bool is_from_earlier_boot = *stored->boot &&
+					  strcmp(stored->boot, manager->node.boot_id) != 0;
 
-	return (*stored->boot && strcmp(stored->boot, manager->node.boot_id) != 0) ||
-	       has_record != stored->is_previous;
+	if (is_from_earlier_boot)
+		return true;
+	return stored->is_previous ? !has_record : has_record;
 }
 
 enum stored_kind { PERSISTENT, BOOT_SCOPED, PREVIOUS_CREDENTIALS, STORED_KINDS };

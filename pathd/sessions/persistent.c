@@ -113,9 +113,10 @@ bool logins_use_fallback(const struct target *target)
 bool login_needs_acknowledgement(const struct session *session)
 {
 	const struct login_record *record = record_of(session);
+	const bool is_unacknowledged = record ? !record->acknowledged : session->kept_for_boot;
 
-	return (record ? !record->acknowledged : session->kept_for_boot) &&
-	       !session->nexus.expected && !logins_use_fallback(session->target);
+	return is_unacknowledged && !session->nexus.expected &&
+	       !logins_use_fallback(session->target);
 }
 
 void login_update_acknowledgement(struct session *session)

@@ -275,6 +275,8 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 
 	while (!checks->check) {
 		const uint64_t due_ms = checks->compared != 0 ? now_ms : choose_subject(checks);
+		/* Some targets process one login at a time, and the sessions are more urgent. */
+		const bool yields_to_logins = checks->compared == 0 && target->logins_running > 0;
 
 		if (due_ms == 0 || mode_of(target->manager) != CONFIG_SHARED_PORTALS_VERIFY) {
 			portal_checks_stop(target);
@@ -284,9 +286,7 @@ static int on_timer(sd_event_source *source, uint64_t usec, void *owner)
 			timer_set(source, due_ms);
 			break;
 		}
-		/* Some targets process one login at a time, and the sessions are more urgent. */
-		if (checks->compared == 0 && target->logins_running > 0 &&
-		    now_ms < due_ms + YIELD_MAX_MS) {
+		if (yields_to_logins && now_ms < due_ms + YIELD_MAX_MS) {
 			timer_set(source, now_ms + YIELD_MS);
 			break;
 		}

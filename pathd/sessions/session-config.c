@@ -58,6 +58,9 @@ static struct iscsi_address choose_address(const struct session *session)
 
 int session_plan(struct session *session, struct login_plan *plan, struct fault *fault)
 {
+	const bool is_awaited = !list_empty(&session->login_commands);
+	const bool has_alternative = session->target->session_count > 1 ||
+				     target_has_fallback(session->target);
 	struct store_options options;
 	int code;
 
@@ -88,12 +91,10 @@ int session_plan(struct session *session, struct login_plan *plan, struct fault 
 			.plane = session->nexus.manager->plane,
 			.session_id = session->nexus.id,
 		};
-	if (!session->nexus.expected &&
-	    (session->target->session_count > 1 || target_has_fallback(session->target)))
+	if (!session->nexus.expected && has_alternative)
 		plan->connect_timeout_ms = UNKNOWN_CONNECT_MS;
-	plan->may_detect_chap = !session->nexus.ever_connected &&
-				!list_empty(&session->login_commands);
-	if (list_empty(&session->login_commands)) {
+	plan->may_detect_chap = !session->nexus.ever_connected && is_awaited;
+	if (!is_awaited) {
 		struct backoff_state backoff;
 
 		session_backoff_state(session, &backoff);
@@ -138,6 +139,15 @@ void session_apply_timers(struct session *session)
 	manager->setup.plane_ops->session_retime(manager->plane, session->nexus.id, &timers);
 }
 
+static const char *iface_name_of(const struct session *session)
+{
+	if (!session->nexus.manager->setup.config->daemon.replaces_iscsiadm)
+		return PLANE_OWN_IFACE;
+	if (*session->options->iface_name)
+		return session->options->iface_name;
+	return session->identity.adapter == LOGIN_ADAPTER_ISER ? "iser" : "default";
+}
+
 static void fill_names(const struct session *session, struct plane_session_names *names)
 {
 	const struct session_identity *identity = &session->identity;
@@ -152,11 +162,7 @@ static void fill_names(const struct session *session, struct plane_session_names
 	names->isid = identity->isid;
 	names->slot = identity->slot;
 	strcpy(names->interface, identity->from);
-	strcpy(names->iface_name, !session->nexus.manager->setup.config->daemon.replaces_iscsiadm
-					  ? PLANE_OWN_IFACE
-				  : *options->iface_name                    ? options->iface_name
-				  : identity->adapter == LOGIN_ADAPTER_ISER ? "iser"
-									    : "default");
+	strcpy(names->iface_name, iface_name_of(session));
 	strcpy(names->user, options->credentials.user);
 	strcpy(names->target_user, options->credentials.target_user);
 }
@@ -186,11 +192,11 @@ void session_note_auth(struct session *session)
 {
 	const enum store_auth own = session->options->credentials.auth;
 	const bool only_foreign_login = session->logins == 0 && session->foreign_login;
+	const bool last_login_applies = session->nexus.number != 0 || only_foreign_login;
 
 	session->nexus.auth = (struct nexus_auth){
 		.known = session->logins > 0 || session->foreign_login,
-		.current = session->nexus.number != 0 || only_foreign_login ? session->link.auth
-									    : own,
+		.current = last_login_applies ? session->link.auth : own,
 		.next = own,
 		.learned_address = session->identity.all_portals &&
 				   known_portal_origin(session->target,

@@ -19,31 +19,31 @@ static void on_isid_stored(void *owner, int code, const struct fault *fault)
 {
 	cleanup(freep) struct isid_change *change = owner;
 	struct session *session = session_by_id(change->manager, change->session_id);
+	const bool is_written = code == 0;
 
-	if (code == 0)
+	if (is_written)
 		isids_stored(change->manager->isids, &change->isid);
 	if (!session || !iscsi_isid_equal(&session->identity.isid, &change->isid.isid))
 		return; /* the session was removed or changed its ISID meanwhile */
 	session->identity.isid_pending = false;
 	/* A full local disk must not prevent the login. Crash recovery lacks the session meanwhile. */
-	if (code < 0 && session->identity.isid_stored)
+	if (!is_written && session->identity.isid_stored)
 		log_line(LOG_LEVEL_WARNING,
 			 "session %u: cannot store the session in the state database for recovery "
 			 "after a crash of pathd: %s",
 			 session->nexus.id, fault->text);
-	session->identity.open = code == 0 || session->identity.isid_stored;
-	session->identity.isid_stored |= code == 0;
-	code = session->identity.isid_stored ? 0 : code;
+	session->identity.isid_stored |= is_written;
+	session->identity.open = session->identity.isid_stored;
 	if (session->nexus.state != MANAGER_SESSION_CONNECTING) { /* an adopted session */
 		const struct store_change put = { .op = STORE_PUT,
 						  .table = &store_isids,
 						  .isid = change->isid };
 
-		if (code < 0)
+		if (!session->identity.isid_stored)
 			manager_store(change->manager, &put, 1, NULL, NULL);
 		return;
 	}
-	if (code < 0) {
+	if (!session->identity.isid_stored) {
 		struct fault prefixed = *fault;
 
 		fault_prefix(&prefixed, "cannot store the session's ISID");

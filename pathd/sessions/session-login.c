@@ -126,6 +126,12 @@ static void on_drain_login(struct session *session, const struct login_result *r
 
 /* ---- portals that are down during a login ---- */
 
+/* Returns whether a command waits for the session's login. */
+static bool is_awaited(const struct session *session)
+{
+	return !list_empty(&session->login_commands);
+}
+
 /* Returns whether the session has never logged in, and no stored login would restore it. */
 static bool is_provisional(const struct session *session)
 {
@@ -140,9 +146,15 @@ static bool has_working_sibling(const struct session *session)
 
 	list_for_each(other, &session->target->sessions, of_target)
 		if (other != session && other->nexus.wanted &&
-		    (other->nexus.ever_connected || !list_empty(&other->login_commands)))
+		    (other->nexus.ever_connected || is_awaited(other)))
 			return true;
 	return false;
+}
+
+static bool uses_same_route(const struct session *a, const struct session *b)
+{
+	return strcmp(a->identity.portal, b->identity.portal) == 0 &&
+	       strcmp(a->identity.from, b->identity.from) == 0;
 }
 
 /* Returns whether the portal has responded to a discovery or another session on this interface. */
@@ -150,15 +162,14 @@ static bool has_responded_before(const struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
 	const struct portal *portal = portal_find(manager, &session->identity.address);
+	const bool was_discovered = portal &&
+				    (portal->discovered_us != 0 || !list_empty(&portal->instances));
 	const struct session *other;
 
-	if (portal && (portal->discovered_us != 0 || !list_empty(&portal->instances)) &&
-	    strcmp(portal->from, session->identity.from) == 0)
+	if (was_discovered && strcmp(portal->from, session->identity.from) == 0)
 		return true;
 	list_for_each(other, &manager->sessions->all, node)
-		if (other->nexus.ever_connected &&
-		    strcmp(other->identity.portal, session->identity.portal) == 0 &&
-		    strcmp(other->identity.from, session->identity.from) == 0)
+		if (other->nexus.ever_connected && uses_same_route(other, session))
 			return true;
 	return false;
 }
@@ -170,14 +181,15 @@ static bool has_responded_before(const struct session *session)
 static bool has_met_outage(const struct session *session)
 {
 	const struct fault *fault = &session->retry.fault;
+	const bool is_port_closed = fault->code == -ECONNREFUSED &&
+				    fault->cause == CAUSE_FROM_ERRNO;
 
 	if (session->retry.no_response)
 		return has_responded_before(session) ||
 		       session_is_on_link(session,
 					  *session->identity.from ? session->link.interface : "");
 	return fault->cause == CAUSE_TARGET_UNRESPONSIVE ||
-	       fault->cause == CAUSE_LOGIN_UNAVAILABLE ||
-	       (fault->code == -ECONNREFUSED && fault->cause == CAUSE_FROM_ERRNO);
+	       fault->cause == CAUSE_LOGIN_UNAVAILABLE || is_port_closed;
 }
 
 static void discard(struct session *session)
@@ -195,14 +207,24 @@ static void settle_failed_siblings(const struct session *session)
 	struct session *other, *after;
 
 	list_for_each_safe(other, after, &session->target->sessions, of_target) {
-		if (other == session || !is_provisional(other) || other->retry.attempts == 0 ||
-		    !list_empty(&other->login_commands))
+		const bool has_reported_failure = other->retry.attempts > 0 && !is_awaited(other);
+
+		if (other == session || !is_provisional(other) || !has_reported_failure)
 			continue;
 		if (session->nexus.ever_connected)
 			login_keep_for_boot(other);
 		else
 			discard(other);
 	}
+}
+
+/* A discovery during the outage may have omitted the session's portal. */
+static bool needs_rediscovery(const struct session *session)
+{
+	const bool had_outage = session->retry.attempts > 0;
+
+	return session->identity.all_portals && had_outage &&
+	       !target_address(session->target, &session->identity.address);
 }
 
 static void on_success(struct session *session, const struct login_result *result)
@@ -235,9 +257,7 @@ static void on_success(struct session *session, const struct login_result *resul
 	settle_failed_siblings(session);
 	session->reported = false;
 	session->link.up_ms = manager_now_ms(session->nexus.manager);
-	/* A discovery during the outage may have omitted this portal. */
-	if (session->identity.all_portals && session->retry.attempts > 0 &&
-	    !target_address(session->target, &session->identity.address))
+	if (needs_rediscovery(session))
 		portals_recheck(session->target, 0);
 	session->retry.attempts = 0;
 	session->retry.auth_attempt = 0;
@@ -270,11 +290,22 @@ static void rediscover_if_due(const struct session *session)
 		portals_recheck(session->target, outage_ms);
 }
 
+/* If the previous settings are rejected too, the user needs the error of the current ones. */
+static bool keeps_earlier_error(const struct session *session, enum iscsi_login_retry retry)
+{
+	const struct fault *earlier = &session->retry.fault;
+	const bool is_fallback = session->previous.fallback_mask != 0;
+	const bool is_transient = retry == ISCSI_LOGIN_RETRY_SOON;
+	const bool was_rejected = earlier->code != 0 && earlier->cause != CAUSE_FROM_ERRNO &&
+				  earlier->cause != CAUSE_TARGET_UNRESPONSIVE;
+
+	return is_fallback && !is_transient && was_rejected;
+}
+
 void session_on_failure(struct session *session, const struct fault *fault,
 			enum iscsi_login_retry retry)
 {
-	const bool awaited = !list_empty(&session->login_commands);
-	const bool is_fallback = session->previous.fallback_mask != 0;
+	const bool awaited = is_awaited(session);
 	struct fault prefixed;
 	bool has_sibling;
 
@@ -284,10 +315,7 @@ void session_on_failure(struct session *session, const struct fault *fault,
 		return;
 	}
 	session->retry.auth_attempt = 0;
-	/* If the previous settings are rejected too, the user needs the error of the current ones. */
-	if (!is_fallback || retry == ISCSI_LOGIN_RETRY_SOON || session->retry.fault.code == 0 ||
-	    session->retry.fault.cause == CAUSE_FROM_ERRNO ||
-	    session->retry.fault.cause == CAUSE_TARGET_UNRESPONSIVE)
+	if (!keeps_earlier_error(session, retry))
 		session->retry.fault = *fault;
 	if (previous_credentials_try_next(session, retry, fault)) {
 		session_connect(session, true);
@@ -375,14 +403,14 @@ static void on_login(void *owner, const struct login_result *result)
 static int start_login(struct session *session, struct fault *fault)
 {
 	struct manager *manager = session->nexus.manager;
+	const bool is_recovery = session->nexus.ever_connected || session->drain;
 	struct login_plan plan;
 	int code = session_plan(session, &plan, fault);
 
 	session->link.drain_only = session->drain && session_kept_by_plane(session);
 	session->link.began_ms = manager_now_ms(manager);
 	/* The reserve is for the recovery of existing sessions. */
-	if (code == 0 && (shortages() & SHORTAGE_DESCRIPTORS) && !session->nexus.ever_connected &&
-	    !session->drain)
+	if (code == 0 && (shortages() & SHORTAGE_DESCRIPTORS) && !is_recovery)
 		code = fault_set(fault, -EMFILE, "pathd is short of file descriptors");
 	if (code == 0)
 		code = login_driver_start(manager->setup.event, manager->setup.pool, &plan,
@@ -435,6 +463,15 @@ static bool wait_for_release(struct session *session)
 	return true;
 }
 
+/* Returns whether the ISID or the open-nexus record has to be stored before a login. */
+static bool lacks_records(const struct session *session)
+{
+	const bool lacks_nexus_record = !session->identity.open &&
+					session_needs_crash_recovery(session);
+
+	return !session->identity.isid_stored || lacks_nexus_record;
+}
+
 void session_connect(struct session *session, bool urgent)
 {
 	struct fault fault = { 0 };
@@ -454,8 +491,7 @@ void session_connect(struct session *session, bool urgent)
 	nexus_set_state(&session->nexus, MANAGER_SESSION_CONNECTING, NULL);
 	if (previous_name_select(session, &fault) < 0) {
 		fail_later(session, &fault);
-	} else if (!session->identity.isid_stored ||
-		   (!session->identity.open && session_needs_crash_recovery(session))) {
+	} else if (lacks_records(session)) {
 		session_store_isid(session);
 	} else if (session->admission.state == ADMISSION_IDLE) {
 		session->admission.portal_hash = (uint8_t)hash_text(session->identity.portal);

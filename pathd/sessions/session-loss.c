@@ -56,11 +56,11 @@ static uint64_t logout_wait_ms(const struct session *session)
 static enum loss_kind classify_loss(enum plane_down reason, const struct fault *fault)
 {
 	const int code = fault ? fault->code : -ECONNRESET;
+	const bool is_closed_by_peer = code == -ECONNRESET || code == -EPIPE;
 
 	if (code == -ENETDOWN)
 		return LOSS_CARRIER;
-	if (reason == PLANE_DOWN_TARGET ||
-	    (reason == PLANE_DOWN_RESET && (code == -ECONNRESET || code == -EPIPE)))
+	if (reason == PLANE_DOWN_TARGET || (reason == PLANE_DOWN_RESET && is_closed_by_peer))
 		return LOSS_CLOSED;
 	return LOSS_ANY;
 }
@@ -105,10 +105,10 @@ void session_restore_losses(struct session *session)
 static void count_loss(struct session *session, enum plane_down reason, const struct fault *fault)
 {
 	const enum loss_kind kind = classify_loss(reason, fault);
+	const bool is_requested = reason == PLANE_DOWN_LOGOUT || reason == PLANE_DOWN_DROPPED ||
+				  reason == PLANE_DOWN_RECOVERY;
 
-	if (reason == PLANE_DOWN_LOGOUT || reason == PLANE_DOWN_DROPPED ||
-	    reason == PLANE_DOWN_RECOVERY ||
-	    condition_is_active(&session->nexus.origin, CONDITION_TRANSFER_BLOCKED))
+	if (is_requested || condition_is_active(&session->nexus.origin, CONDITION_TRANSFER_BLOCKED))
 		return;
 	add_loss(session, LOSS_ANY);
 	if (kind != LOSS_ANY)
@@ -177,7 +177,9 @@ static uint32_t flapping_delay_ms(struct session *session, uint64_t now_ms)
 static void reconnect(struct session *session, enum plane_down reason, uint64_t now_ms)
 {
 	struct session_retry *retry = &session->retry;
+	const bool is_iser = session->identity.adapter == LOGIN_ADAPTER_ISER;
 	uint64_t pause_ms = time2wait_ms(session);
+	bool is_delayed;
 
 	if (reason != PLANE_DOWN_DROPPED) {
 		const uint32_t flapping_ms = flapping_delay_ms(session, now_ms);
@@ -187,9 +189,9 @@ static void reconnect(struct session *session, enum plane_down reason, uint64_t 
 	if (retry->flap_state.short_lived_count == 0)
 		retry->pause_ms = 0;
 	retry->at_ms = MAX_OF(now_ms + pause_ms, retry->not_before_ms);
+	is_delayed = retry->at_ms > now_ms;
 	/* The drain could not interrupt an iSER login, so the other portal goes first. */
-	if ((retry->at_ms > now_ms || session->identity.adapter == LOGIN_ADAPTER_ISER) &&
-	    write_drain_other_portal(session))
+	if ((is_delayed || is_iser) && write_drain_other_portal(session))
 		return;
 	if (retry->at_ms <= now_ms)
 		session_connect(session, true);

@@ -40,12 +40,15 @@ void options_for_session(const struct target *target, const struct iscsi_address
 {
 	struct store_credentials *credentials = &to->credentials;
 	struct store_options inherited;
+	bool has_own_target_credentials;
 
 	inherit(target, address, from, &inherited);
 	memcpy(to, from, sizeof(*to));
 	options_change(to, &inherited);
-	if (credentials->auth == STORE_AUTH_MUTUAL && credentials->target_secret.length == 0 &&
-	    !credentials->target_user[0] && node_target_secret(target->manager)->length == 0)
+	has_own_target_credentials = credentials->target_secret.length > 0 ||
+				     credentials->target_user[0];
+	if (credentials->auth == STORE_AUTH_MUTUAL && !has_own_target_credentials &&
+	    node_target_secret(target->manager)->length == 0)
 		credentials->auth = STORE_AUTH_CHAP;
 }
 

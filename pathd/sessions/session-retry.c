@@ -58,6 +58,10 @@ void session_schedule_retry(struct session *session, enum iscsi_login_retry retr
 void session_on_drain_attempt(struct session *session)
 {
 	const bool wanted = session->nexus.wanted;
+	const bool has_failed = session->retry.fault.code < 0;
+	/* While the drain is pending, a data plane that keeps the session must not get it back. */
+	const bool logs_in_only_to_drain = session->drain &&
+					   (session_kept_by_plane(session) || !wanted);
 
 	if (!wanted && !write_drain_can_confirm(session)) {
 		session_remove(session);
@@ -68,9 +72,7 @@ void session_on_drain_attempt(struct session *session)
 		nexus_set_state(&session->nexus, MANAGER_SESSION_RECONNECTING, NULL);
 		return;
 	}
-	/* While the drain is pending, a data plane that keeps the session must not get it back. */
-	if (session->retry.fault.code < 0 ||
-	    (session->drain && (session_kept_by_plane(session) || !wanted)))
+	if (has_failed || logs_in_only_to_drain)
 		session_schedule_retry(session, ISCSI_LOGIN_RETRY_SOON);
 	else if (session->retry.at_ms > manager_now_ms(session->nexus.manager))
 		timer_set(session->retry.timer, session->retry.at_ms);

@@ -112,10 +112,11 @@ void write_drain_release_record(const struct write_drain *drain)
 {
 	const struct store_isid *row = &drain->nexus_key;
 	const struct manager *manager = drain->manager;
+	const bool may_have_record = drain->session || *row->target_name;
 	struct session *owner;
 	const struct write_drain *other;
 
-	if (manager->life.closing || (!drain->session && !*row->target_name))
+	if (manager->life.closing || !may_have_record)
 		return;
 	owner = session_for_record(drain);
 	if (owner) {
@@ -137,12 +138,12 @@ void write_drain_release_record(const struct write_drain *drain)
 void session_close_nexus(struct session *session)
 {
 	struct manager *manager = session->nexus.manager;
+	/* A pending write of the record reaches the database before the deletion below. */
+	const bool has_record = session->identity.open || session->identity.isid_pending;
 	const struct write_drain *drain;
 	struct store_isid nexus;
 
-	/* A pending write of the record reaches the database before the deletion below. */
-	if ((!session->identity.open && !session->identity.isid_pending) ||
-	    !session_needs_crash_recovery(session))
+	if (!has_record || !session_needs_crash_recovery(session))
 		return;
 	session->identity.open = false;
 	list_for_each(drain, &manager->sessions->write_drains, node)
@@ -208,8 +209,9 @@ void crash_recovery_on_settled(struct session *session)
 {
 	struct write_drain *drain = session->drain;
 
-	if (!drain || !drain->crash_recovery || !write_drain_is_reinstated(drain) ||
-	    (!drain->luns_listed && add_unprobed_paths(drain) < 0))
+	if (!drain || !drain->crash_recovery || !write_drain_is_reinstated(drain))
+		return;
+	if (!drain->luns_listed && add_unprobed_paths(drain) < 0)
 		return;
 	drain->luns_listed = true;
 	if (write_drain_check_done(drain))

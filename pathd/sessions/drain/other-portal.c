@@ -107,14 +107,16 @@ static void collect_routes(struct write_drain *drain, bool verified)
 	other_portal->next = 0;
 	list_for_each(other, &failed->target->sessions, of_target) {
 		const struct write_drain_route route = route_of(failed, other);
+		const bool is_up_in_group = other->nexus.number != 0 && same_group(drain, other);
+		const bool is_new = !same_route(&failed_route, &route) &&
+				    !listed(other_portal, &route);
+		const bool provides_lun_list = verified && has_lun_list(other);
 
 		if (other_portal->count == (verified ? WRITE_DRAIN_ROUTES_MAX : 1))
 			return;
-		if (other->nexus.number == 0 || !same_group(drain, other) ||
-		    route.shares_sessions != verified || same_route(&failed_route, &route) ||
-		    listed(other_portal, &route))
+		if (!is_up_in_group || !is_new || route.shares_sessions != verified)
 			continue;
-		if (needs_lun_list && (!verified || !has_lun_list(other)))
+		if (needs_lun_list && !provides_lun_list)
 			continue;
 		if (!drain->luns_listed)
 			copy_lun_list(drain, other);
@@ -335,6 +337,15 @@ static void try_next(struct write_drain *drain)
 		session_on_drain_attempt(drain->session);
 }
 
+/* An unverified portal is no reason to interrupt the session's own login. */
+static bool may_try_unverified(const struct session *session)
+{
+	const struct config_session *config = &session->nexus.manager->setup.config->session;
+
+	return config->shared_portals != CONFIG_SHARED_PORTALS_NO &&
+	       !session->drain->other_portal.tried_unverified && !session->link.driver;
+}
+
 bool write_drain_other_portal(struct session *session)
 {
 	struct write_drain *drain = session->drain;
@@ -345,11 +356,7 @@ bool write_drain_other_portal(struct session *session)
 	    session->retry.other_portal_done)
 		return false;
 	collect_routes(drain, true);
-	/* An unverified portal is no reason to interrupt the session's own login. */
-	if (drain->other_portal.count == 0 && !drain->other_portal.tried_unverified &&
-	    !session->link.driver &&
-	    session->nexus.manager->setup.config->session.shared_portals !=
-		    CONFIG_SHARED_PORTALS_NO) {
+	if (drain->other_portal.count == 0 && may_try_unverified(session)) {
 		collect_routes(drain, false);
 		drain->other_portal.tried_unverified = drain->other_portal.count > 0;
 	}
@@ -379,9 +386,11 @@ static uint32_t own_login_limit_ms(const struct session *session)
 	const struct write_drain *drain = session->drain;
 	const uint32_t usual_ms = usual_login_ms(session);
 	const uint32_t connect_ms = MAX_OF(3 * usual_ms, CONNECT_LIMIT_MIN_MS);
+	const bool is_first_reconnect = session->nexus.ever_connected &&
+					session->retry.attempts == 0 &&
+					drain->other_portal.count == 0;
 
-	if (drain->other_portal.count > 0 || session->retry.attempts > 0 ||
-	    !session->nexus.ever_connected)
+	if (!is_first_reconnect)
 		return login_limit_ms(session, session->link.began_ms,
 				      login_driver_is_connected(session->link.driver) ? usual_ms
 										      : 0);
@@ -398,9 +407,12 @@ void write_drain_watch_login(struct session *session)
 	if (!session->drain || !session->link.driver)
 		return;
 	due_ms = session->link.began_ms + own_login_limit_ms(session);
-	if (now_ms < due_ms || !login_driver_may_abandon(session->link.driver) ||
-	    !write_drain_other_portal(session)) {
-		timer_set(session->retry.timer, now_ms < due_ms ? due_ms : now_ms + LOGIN_LIMIT_MS);
+	if (now_ms < due_ms) {
+		timer_set(session->retry.timer, due_ms);
+		return;
+	}
+	if (!login_driver_may_abandon(session->link.driver) || !write_drain_other_portal(session)) {
+		timer_set(session->retry.timer, now_ms + LOGIN_LIMIT_MS);
 		return;
 	}
 	if (login_driver_is_connected(session->link.driver))

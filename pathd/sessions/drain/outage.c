@@ -144,6 +144,16 @@ void drain_check_paths(const struct write_drain *drain, const struct write_drain
 
 /* ---- I/O that the kernel holds ---- */
 
+/* Returns true if the LUN belongs to a map that can send no I/O. */
+static bool is_map_stalled(const struct write_drain *drain, const struct write_drain_lun *entry,
+			   const struct map *map)
+{
+	const bool has_map = entry->wwid[0];
+	const bool can_send = map && !entry->blocks_map && map_count_usable(map, NULL) > 0;
+
+	return has_map && !can_send && is_stalled_in_kernel(drain, entry);
+}
+
 /* Returns true if the maps of all undrained LUNs are blocked, and none of them can send I/O. */
 static bool block_stalled_maps(struct write_drain *drain)
 {
@@ -155,9 +165,7 @@ static bool block_stalled_maps(struct write_drain *drain)
 
 		if (write_drain_lun_is_finished(entry))
 			continue;
-		if (!entry->wwid[0] ||
-		    (map && !entry->blocks_map && map_count_usable(map, NULL) > 0) ||
-		    !is_stalled_in_kernel(drain, entry)) {
+		if (!is_map_stalled(drain, entry, map)) {
 			all = false;
 		} else if (!entry->blocks_map) {
 			entry->blocks_map = true;

@@ -16,6 +16,11 @@
 
 #define WARN_AFTER_MS 10000 /* our limit: a longer drain causes a warning */
 
+static bool is_being_probed(const struct path *path)
+{
+	return path->probe || !list_empty(&path->in_probe_queue) || !list_empty(&path->probed);
+}
+
 /*
  * Returns true if a barrier for @entry is running, or will start when its path has been probed. A
  * probe that has just finished counts, because write_drain_on_path_probed() runs at the end of the
@@ -26,13 +31,15 @@ static bool barrier_is_pending(const struct write_drain *drain, const struct wri
 {
 	struct nexus *nexus = &drain->session->nexus;
 	const struct path *path = path_at(nexus, entry->lun);
+	const bool accepts_any_path = drain->nexus == 0;
 
-	if (entry->task || !write_drain_is_reinstated(drain))
-		return entry->task;
+	if (entry->task)
+		return true;
+	if (!write_drain_is_reinstated(drain))
+		return false;
 	if (!path)
-		return drain->nexus == 0 && nexus->scan.state != SCAN_LISTED;
-	return (drain->nexus == 0 || path->id == entry->path_id) &&
-	       (path->probe || !list_empty(&path->in_probe_queue) || !list_empty(&path->probed));
+		return accepts_any_path && nexus->scan.state != SCAN_LISTED;
+	return (accepts_any_path || path->id == entry->path_id) && is_being_probed(path);
 }
 
 /*
@@ -44,6 +51,17 @@ static bool waits_for_temporary_connection(const struct write_drain *drain,
 {
 	return !entry || drain->manager->setup.plane_ops->host ||
 	       barrier_is_running(drain->other_portal.barrier, entry->lun);
+}
+
+/* Returns true if pathd itself delays the login, and no login has had a result yet. */
+static bool has_untried_login(const struct write_drain *drain)
+{
+	const struct session *session = drain->session;
+	const bool has_result = session->retry.fault.code != 0 || drain->logged_in;
+	const bool is_delayed = session->nexus.state == MANAGER_SESSION_RECONNECTING ||
+				session->admission.state == ADMISSION_WAITING;
+
+	return is_delayed && !has_result;
 }
 
 /* @entry: NULL while waiting for the list of LUNs */
@@ -63,9 +81,7 @@ static enum dsm_drain_activity activity_of(const struct write_drain *drain,
 	if (login_driver_is_connected(drain->other_portal.driver) ||
 	    login_driver_is_connected(session->link.driver))
 		return DSM_DRAIN_LOGGING_IN;
-	if (session->retry.fault.code == 0 && !drain->logged_in &&
-	    (session->nexus.state == MANAGER_SESSION_RECONNECTING ||
-	     session->admission.state == ADMISSION_WAITING))
+	if (has_untried_login(drain))
 		return DSM_DRAIN_DELAYED;
 	/* A login that could not start does not show that the portal is down. */
 	return fault_is_shortage(&session->retry.fault) ? DSM_DRAIN_DELAYED : DSM_DRAIN_IDLE;
@@ -260,10 +276,13 @@ static bool is_waiting_for_drain(const struct session *session)
 /* After a long outage, the backoff and the connect timeout can each exceed reinstate-timeout. */
 static void drain_reconnect(struct session *session)
 {
-	if (session->nexus.number != 0 || !session->nexus.wanted ||
-	    write_drain_login_running(session->drain) ||
-	    login_driver_is_connected(session->link.driver) ||
-	    manager_now_ms(session->nexus.manager) < session->retry.not_before_ms)
+	const bool needs_login = session->nexus.number == 0 && session->nexus.wanted;
+	const bool is_logging_in = write_drain_login_running(session->drain) ||
+				   login_driver_is_connected(session->link.driver);
+	const bool is_in_time2wait = manager_now_ms(session->nexus.manager) <
+				     session->retry.not_before_ms;
+
+	if (!needs_login || is_logging_in || is_in_time2wait)
 		return;
 	session_cancel_login(session);
 	session->drain->other_portal.count = 0;

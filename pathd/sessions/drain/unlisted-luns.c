@@ -70,9 +70,10 @@ const struct write_drain_lun *crash_recovery_lun_of_path(const struct write_drai
 							 const struct path *path)
 {
 	const struct path *own = drain->session ? path_at(&drain->session->nexus, path->lun) : NULL;
+	const bool is_same_target = strcmp(path->nexus->target, drain->nexus_key.target_name) == 0;
+	const bool has_other_map = own && own->map && own->map != path->map;
 
-	if (strcmp(path->nexus->target, drain->nexus_key.target_name) != 0 ||
-	    (own && own->map && own->map != path->map))
+	if (!is_same_target || has_other_map)
 		return NULL;
 	return write_drain_find_lun(drain, path->lun);
 }

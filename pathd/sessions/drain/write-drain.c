@@ -365,6 +365,7 @@ void write_drain_on_path_probed(struct path *path)
 	struct session *session = nexus_session(path->nexus);
 	struct write_drain *drain = session ? session->drain : NULL;
 	struct write_drain_lun *entry;
+	bool lacks_barrier;
 
 	if (!drain || !write_drain_is_reinstated(drain))
 		return;
@@ -372,9 +373,11 @@ void write_drain_on_path_probed(struct path *path)
 	if (!drain->luns_listed && !write_drain_find_lun(drain, path->lun))
 		write_drain_add_lun(drain, path->lun, path->dsm.lun.geometry.block_bytes, path->id);
 	entry = write_drain_find_lun(drain, path->lun);
-	if (entry && drain->nexus == 0)
+	if (!entry)
+		return;
+	if (drain->nexus == 0)
 		entry->path_id = path->id;
-	if (entry && dsm_drain_lun_needs_barrier(&entry->machine) && !entry->task &&
-	    entry->path_id == path->id)
+	lacks_barrier = dsm_drain_lun_needs_barrier(&entry->machine) && !entry->task;
+	if (lacks_barrier && entry->path_id == path->id)
 		task_barrier(path, drain, entry);
 }
