@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "maps/paths/paths.h"
 #include "maps/records/records.h"
 #include "sessions.h"
 
@@ -84,7 +83,7 @@ bool previous_name_on_settled(struct session *session)
 	}
 	previous->fallback_mask = USE_OLD_NAME;
 	is_new = condition_raise(&session->nexus.origin, CONDITION_PREVIOUS_NAME, "%s", why);
-	nexus_set_state(&session->nexus, MANAGER_SESSION_LOGGING_OUT, is_new ? why : NULL);
+	session_set_state(session, MANAGER_SESSION_LOGGING_OUT, is_new ? why : NULL);
 	session_log_out(session, manager->setup.config->session.logout_drain_ms);
 	return false;
 }

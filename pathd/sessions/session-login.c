@@ -3,6 +3,7 @@
  * Session establishment: login throttling, login, attachment to the data plane, and path
  * initialization.
  */
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,6 +33,7 @@ static int attach(struct session *session, const struct login_result *result, st
 	struct plane_session_names names;
 	int code;
 
+	assert(session->nexus.number == 0);
 	session_fill_config(session, &names, &config);
 	config.barrier_timeout_ms = write_drain_barrier_timeout_ms(session);
 	code = manager->setup.plane_ops->session_attach(manager->plane, &config, result->negotiated,
@@ -194,7 +196,7 @@ static bool has_met_outage(const struct session *session)
 
 static void discard(struct session *session)
 {
-	nexus_set_state(&session->nexus, MANAGER_SESSION_FAILED, session->retry.fault.text);
+	session_set_state(session, MANAGER_SESSION_FAILED, session->retry.fault.text);
 	session_free(session);
 }
 
@@ -407,6 +409,7 @@ static int start_login(struct session *session, struct fault *fault)
 	struct login_plan plan;
 	int code = session_plan(session, &plan, fault);
 
+	assert(!session->link.driver); /* a login keeps its admission until it has finished */
 	session->link.drain_only = session->drain && session_kept_by_plane(session);
 	session->link.began_ms = manager_now_ms(manager);
 	/* The reserve is for the recovery of existing sessions. */
@@ -426,7 +429,7 @@ static int start_login(struct session *session, struct fault *fault)
 static void fail_later(struct session *session, const struct fault *fault)
 {
 	session->retry.fault = *fault;
-	nexus_set_state(&session->nexus, MANAGER_SESSION_FAILED, NULL);
+	session_set_state(session, MANAGER_SESSION_FAILED, NULL);
 	session->retry.at_ms = 0;
 	timer_set(session->retry.timer, 0);
 }
@@ -459,7 +462,7 @@ static bool wait_for_release(struct session *session)
 		return false;
 	session->retry.at_ms = manager_now_ms(manager) + stats.releasing_ms;
 	timer_set(session->retry.timer, session->retry.at_ms);
-	nexus_set_state(&session->nexus, MANAGER_SESSION_RECONNECTING, NULL);
+	session_set_state(session, MANAGER_SESSION_RECONNECTING, NULL);
 	return true;
 }
 
@@ -488,7 +491,7 @@ void session_connect(struct session *session, bool urgent)
 	session->retry.no_response = false;
 	if (!session->nexus.ever_connected && session->retry.attempts == 0)
 		session->retry.down_since_ms = manager_now_ms(session->nexus.manager);
-	nexus_set_state(&session->nexus, MANAGER_SESSION_CONNECTING, NULL);
+	session_set_state(session, MANAGER_SESSION_CONNECTING, NULL);
 	if (previous_name_select(session, &fault) < 0) {
 		fail_later(session, &fault);
 	} else if (lacks_records(session)) {

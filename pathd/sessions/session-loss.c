@@ -250,8 +250,8 @@ void session_on_down(struct session *session, uint32_t nexus, enum plane_down re
 		logged_out; /* after a logout, the next login follows immediately */
 	session->retry.fault.code = 0;
 	session->nexus.rejected = false;
-	nexus_set_state(&session->nexus, MANAGER_SESSION_RECONNECTING,
-			fault && fault->code < 0 ? fault->text : "connection closed");
+	session_set_state(session, MANAGER_SESSION_RECONNECTING,
+			  fault && fault->code < 0 ? fault->text : "connection closed");
 	reconnect(session, reason, now_ms);
 	log_session_flapping(session, reason, fault);
 }

@@ -48,9 +48,8 @@ void session_schedule_retry(struct session *session, enum iscsi_login_retry retr
 				      session->retry.not_before_ms);
 	timer_set(session->retry.timer, session->retry.at_ms);
 	session->nexus.rejected = refused || is_login_status(&session->retry.fault);
-	nexus_set_state(&session->nexus,
-			refused ? MANAGER_SESSION_FAILED : MANAGER_SESSION_RECONNECTING,
-			logs_error ? session->retry.fault.text : NULL);
+	session_set_state(session, refused ? MANAGER_SESSION_FAILED : MANAGER_SESSION_RECONNECTING,
+			  logs_error ? session->retry.fault.text : NULL);
 	session->reported |= logs_error;
 	nexus_adoption_end(&session->nexus); /* maps stop waiting for an adopted session */
 }
@@ -69,7 +68,7 @@ void session_on_drain_attempt(struct session *session)
 	}
 	if (write_drain_needs_no_login(session)) {
 		session->retry.fault = (struct fault){ 0 };
-		nexus_set_state(&session->nexus, MANAGER_SESSION_RECONNECTING, NULL);
+		session_set_state(session, MANAGER_SESSION_RECONNECTING, NULL);
 		return;
 	}
 	if (has_failed || logs_in_only_to_drain)

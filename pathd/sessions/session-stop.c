@@ -2,6 +2,7 @@
 /* Stops a session: cancels its login, logs it out, removes it and frees it. */
 #include "sessions.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -77,6 +78,7 @@ void session_free(struct session *session)
 	struct target *target = session->target;
 	const bool logged_out = !session->nexus.wanted && !manager->life.closing;
 
+	assert(session->nexus.number == 0 || manager->life.closing);
 	write_drain_detach_session(session);
 	session_cancel_login(session);
 	if (!manager->life.closing)
@@ -120,8 +122,8 @@ void session_log_out(struct session *session, uint32_t drain_ms)
 	struct path *path;
 	struct path *after;
 
-	nexus_set_state(&session->nexus, MANAGER_SESSION_LOGGING_OUT,
-			session->nexus.wanted ? "logout requested by the target" : "logging out");
+	session_set_state(session, MANAGER_SESSION_LOGGING_OUT,
+			  session->nexus.wanted ? "logout requested by the target" : "logging out");
 	list_for_each_safe(path, after, &session->nexus.paths, node) {
 		struct dsm_path_event event = { .kind = DSM_PATH_NEXUS_DOWN };
 
@@ -164,7 +166,7 @@ void session_remove(struct session *session)
 	timer_stop(session->retry.timer);
 	login_set_logged_out(session, session->nexus.login_id != 0);
 	report_logged_out(session);
-	nexus_set_state(&session->nexus, MANAGER_SESSION_LOGGING_OUT, "ended");
+	session_set_state(session, MANAGER_SESSION_LOGGING_OUT, "ended");
 	session_free(session);
 }
 

@@ -39,6 +39,13 @@ bool session_needs_crash_recovery(const struct session *session);
 /** Returns the initiator name that the target last accepted. */
 const char *previous_name_or_current(const struct session *session);
 
+/* session-state.c */
+/**
+ * Enters @state, and asserts that README.md allows the transition.
+ * @why: text of the event that reports a change; NULL: no event
+ */
+void session_set_state(struct session *session, enum manager_session_state state, const char *why);
+
 /* session-config.c */
 /**
  * Updates nexus.auth, which maps check. Call it after a login, an adoption or a change of

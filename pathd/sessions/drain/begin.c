@@ -5,6 +5,7 @@
  */
 #include "write-drain.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
@@ -159,6 +160,7 @@ void write_drain_begin(struct session *session, uint32_t nexus, struct write_dra
 	const size_t count = ops->session_unacked_luns(manager->plane, session->nexus.id, luns,
 						       PLANE_UNACKED_LUNS_MAX);
 
+	assert(session->nexus.number == 0);
 	if (session->drain)
 		write_drain_cancel_barriers(session->drain);
 	if (count == 0) {
