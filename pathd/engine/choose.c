@@ -138,7 +138,7 @@ static bool has_responsive_path(const struct worker *worker, const struct engine
 	return false;
 }
 
-/* For the no-path timeout. Unlike in map_has_other_path(), a standby path does not count. */
+/* For the no-path timeout. A standby path or an untested path does not count. */
 static bool has_working_path(const struct worker *worker, const struct engine_map *map)
 {
 	const struct engine_path *path;

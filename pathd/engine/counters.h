@@ -47,7 +47,7 @@ struct session_counters {
 	uint64_t aborts;
 	uint64_t digest_errors;
 	uint32_t unacked_lun_count; /* LUNs with unacknowledged writes from the last connection */
-	uint32_t unresponsive_ms;   /* as in struct plane_session_stats */
+	uint32_t unresponsive_ms;   /* time without a response before the last timeout */
 	bool unresponsive;
 	uint16_t time2wait_s; /* from the last Logout Response */
 };

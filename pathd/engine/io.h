@@ -29,7 +29,7 @@ enum io_kind {
 	IO_FLUSH,            /* SYNCHRONIZE CACHE for the whole LUN */
 	IO_UNMAP,            /* one range */
 	IO_WRITE_SAME,       /* repeat one block of zeroes over a range */
-	IO_WRITE_SAME_UNMAP, /* like IO_WRITE_SAME, but the LUN may unmap instead */
+	IO_WRITE_SAME_UNMAP, /* zero a range; the LUN may unmap it to do so */
 	IO_LBA_STATUS,       /* GET LBA STATUS; if the command fails, the data is zeroed instead */
 };
 
@@ -124,7 +124,10 @@ void io_start(struct worker *worker, struct engine_map *map, struct io *io);
 /** Process worker->retries: check for overlaps, choose paths and submit to the sessions. */
 void io_run_retries(struct worker *worker);
 
-/** Like io_run_retries(), and then the same for worker->fresh. */
+/**
+ * Send, queue, hold or fail each I/O in worker->retries and then in worker->fresh, until both lists
+ * are empty.
+ */
 void io_run_fresh(struct worker *worker);
 
 /** Send @io on the session of io->path, which must have a free slot. */
@@ -184,7 +187,7 @@ void fallback_apply(struct engine_map *map);
 /** Return whether a flush of @map has to be sent to the LUN. */
 bool fallback_needs_flush(const struct engine_map *map);
 
-/** Release the path that path_hold() assigned to @io, if any. */
+/** Clear io->path, if it is set, and release the I/O's reference to that path. */
 static inline void path_drop(struct io *io)
 {
 	if (!io->path)
@@ -220,11 +223,17 @@ bool order_conflicts(const struct engine_map *map, const struct io *io);
 void order_run(struct worker *worker, struct engine_map *map);
 /** @io may not start: it waits in map->ordered, or fails if the no-path timeout has expired. */
 void order_hold(struct worker *worker, struct io *io);
-/** Fails all held I/O. If a failed write is unacknowledged, new writes wait for order_drained(). */
+/**
+ * Fail all held I/O with @error. If a failed write is unacknowledged, new writes wait until its
+ * session is drained.
+ */
 void order_fail(struct worker *worker, struct engine_map *map, int error);
-/** Like order_fail(), for the held I/O whose deadline has passed. */
+/**
+ * Fail with EIO the held I/O that has used up no-path-timeout. If a failed write is unacknowledged,
+ * new writes wait until its session is drained.
+ */
 void order_fail_overdue(struct worker *worker, struct engine_map *map);
-/** Frees the records that order_fail() has left in a map that is being removed. */
+/** Free the records of failed unacknowledged writes, in a map that is being removed. */
 void order_clear(struct engine_map *map);
 /** Release the unacknowledged writes of @nexus and earlier nexuses. @lun: NULL for all LUNs. */
 void order_drained(struct worker *worker, struct engine_map *map, uint32_t session_id,

@@ -30,7 +30,7 @@ struct link_task {
 	uint32_t bytes;   /* data length, for load accounting */
 	bool interrupted; /* an earlier attempt was outstanding when its connection timed out */
 	uint64_t lun;     /* set by link_submit() */
-	uint64_t queued_bytes; /* likewise: the link's bytes in flight, including this task */
+	uint64_t queued_bytes; /* the link's bytes in flight just after the submission */
 };
 
 enum link_state {
@@ -66,10 +66,11 @@ struct link_down_info {
 /** Bounds the notifications to the main loop, because a target can send any number of events. */
 struct link_notices {
 	struct pending_notice revalidation;
-	uint64_t revalidation_seq; /* latest revalidation number that this link triggered */
-	uint32_t asyncs_posted;    /* written by the I/O thread */
-	uint32_t asyncs_handled;   /* written by the main loop */
-	uint32_t attentions_posted, attentions_handled; /* likewise */
+	uint64_t revalidation_seq;   /* latest revalidation number that this link triggered */
+	uint32_t asyncs_posted;      /* written by the I/O thread */
+	uint32_t asyncs_handled;     /* written by the main loop */
+	uint32_t attentions_posted;  /* written by the I/O thread */
+	uint32_t attentions_handled; /* written by the main loop */
 };
 
 /** Rate limit for pausing a target's I/O because a LUN reported a change of the LUN inventory. */
@@ -141,7 +142,11 @@ void link_logout(struct worker *worker, struct link *link, uint32_t drain_ms);
 /** Close the connection, recover its commands and notify the main loop. @fault is copied. */
 void link_down(struct worker *worker, struct link *link, enum plane_down reason,
 	       const struct fault *fault);
-/** Like link_down(), for a connection on which a response is overdue. */
+/**
+ * Close a connection on which a response is overdue, recover its commands and notify the main loop.
+ * The reason is PLANE_DOWN_LOGOUT if a Logout was sent, and PLANE_DOWN_TIMEOUT otherwise. @fault is
+ * copied.
+ */
 void link_time_out(struct worker *worker, struct link *link, const struct fault *fault);
 /** Drop the connection if the closed-window timeout has expired. Needs ->window_closed_ms set. */
 void link_check_window(struct worker *worker, struct link *link);

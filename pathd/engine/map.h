@@ -246,7 +246,10 @@ void map_rebuild(struct worker *worker, struct engine_map *map);
  */
 void maps_on_session(struct worker *worker, uint32_t session_id);
 
-/** Return whether map_has_other_path() holds for a map that uses the session. */
+/**
+ * Return whether a map that uses the session has a responsive path on another session, or a
+ * fallback path.
+ */
 bool maps_have_other_path(const struct worker *worker, uint32_t session_id);
 
 /** Remove the paths that are waiting for LUN revalidation from the candidates of all maps. */
@@ -262,7 +265,10 @@ void map_fail_path(struct worker *worker, struct engine_map *map, struct engine_
 /** Set io->path to a candidate with a free slot; false if all are full. Needs choice.count >= 1. */
 bool map_choose(struct engine_map *map, struct io *io, uint64_t now_ns);
 
-/** Call link_watch_window() for each candidate, because all are full and I/O is waiting. */
+/**
+ * Start the closed-window timeout of each candidate's link whose command window is closed. Call it
+ * when all candidates are full and I/O is waiting.
+ */
 void map_watch_windows(struct worker *worker, const struct engine_map *map);
 
 void path_hold(struct io *io, struct engine_path *path);

@@ -11,7 +11,7 @@
 #include "map.h"
 
 #define ASYNCS_MAX 16 /* our limit: Async Messages queued per session; further ones are dropped */
-#define ATTENTIONS_MAX 1024 /* likewise for unit attentions, of which each LUN can send one */
+#define ATTENTIONS_MAX 1024 /* our limit: unit attentions queued per session; one per LUN */
 
 struct notice {
 	struct message message;

@@ -44,7 +44,8 @@ struct backoff_flap_state {
 /**
  * backoff_on_disconnect - update the flapping state after a session was disconnected.
  * @life_ms: time since its login
- * @pause_min_ms, @pause_max_ms: as in struct backoff_state
+ * @pause_min_ms: the first delay of a flapping session, which doubles with each further flap
+ * @pause_max_ms: the longest delay, >= @pause_min_ms
  *
  * Returns the delay before the next login, without jitter; 0 means immediately.
  */

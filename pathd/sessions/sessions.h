@@ -20,9 +20,13 @@ struct ipsec_portal;
 uint32_t session_portal_group(const struct session *session);
 /** Returns NULL if @nexus is not an iSCSI session. */
 struct session *nexus_session(struct nexus *nexus);
+/** Returns the iSCSI session with this ID, or NULL. */
 struct session *session_by_id(struct manager *manager, uint32_t session_id);
+/** Returns true if a session of @target has a connection, even one that is logging out. */
 bool target_has_session_up(const struct target *target);
+/** Returns the session of @target that has this slot, or NULL. */
 struct session *session_at_slot(const struct target *target, uint16_t slot);
+/** Fills @out with the age and the delays of the session's current outage. */
 void session_backoff_state(const struct session *session, struct backoff_state *out);
 /**
  * Returns true if the data plane keeps the session between connections. Logins then go through the
@@ -52,6 +56,7 @@ void session_set_state(struct session *session, enum manager_session_state state
  * credentials.
  */
 void session_note_auth(struct session *session);
+/** Returns the configured timers, overridden by the session's login options. */
 struct plane_session_timers session_timers(const struct session *session);
 /** Applies the current timers and scan mode of the session, which may have changed. */
 void session_apply_timers(struct session *session);
@@ -61,6 +66,10 @@ void session_apply_timers(struct session *session);
  */
 void session_fill_config(struct session *session, struct plane_session_names *names,
 			 struct plane_session_config *out);
+/**
+ * Fills @plan for the session's next login. Returns 0, or a negative errno in @fault. The plan may
+ * contain secrets in both cases, so the caller wipes it with login_plan_wipe().
+ */
 int session_plan(struct session *session, struct login_plan *plan, struct fault *fault);
 
 /* session-options.c */
@@ -72,7 +81,7 @@ void options_for_session(const struct target *target, const struct iscsi_address
 			 const struct store_options *from, struct store_options *to);
 /**
  * Applies @requested to an existing session. The caller updates the persistent record.
- * @dropped: mask of options to reset, see options_drop()
+ * @dropped: mask of the options that return to their inherited or default values
  */
 void session_change_options(struct session *session, const struct store_options *requested,
 			    uint32_t dropped);
@@ -96,6 +105,11 @@ struct session_request {
 	bool all_portals;              /* see store_login.all_portals */
 	const struct iscsi_isid *isid; /* ISID of an existing session; NULL: choose by slot */
 };
+/**
+ * Creates a session that is not logged in, and starts to store a new ISID. The manager owns *@out.
+ * Returns 0, or a negative errno in @fault if no session ID or ISID is available. A failure also
+ * frees a target that has no other user.
+ */
 int session_new(struct manager *manager, const struct session_request *request,
 		struct session **out, struct fault *fault);
 /** Sets the outgoing interface ("": any), effective from the next login. */
@@ -134,6 +148,7 @@ void session_on_failure(struct session *session, const struct fault *fault,
 void session_find_interface(struct session *session, const union resolve_address *peer);
 /** Logs in as soon as the ISID is stored and login throttling allows it. */
 void session_connect(struct session *session, bool urgent);
+/** Starts the login of the session that contains @request, once throttling allows it. */
 void session_on_admitted(struct admission_request *request);
 
 /* session-retry.c */
@@ -141,6 +156,7 @@ void session_on_admitted(struct admission_request *request);
 uint32_t session_jitter_ms(uint32_t pause_ms);
 /** Schedules the next login after a backoff delay. @retry classifies the last failure. */
 void session_schedule_retry(struct session *session, enum iscsi_login_retry retry);
+/** Runs the timer of the session @owner. May free the session. */
 int session_on_timer(sd_event_source *source, uint64_t usec, void *owner);
 /**
  * Resumes the reconnect or the removal after a drain attempt on a temporary connection. May free
@@ -151,27 +167,45 @@ void session_on_drain_attempt(struct session *session);
 /* session-loss.c */
 /** Restores the connection losses that the previous daemon has counted for @session. */
 void session_restore_losses(struct session *session);
+/**
+ * Handles the end of the connection @nexus: takes the paths down, starts the write drain, and
+ * reconnects or frees the session. Ignores any connection but the current one. @fault may be NULL.
+ */
 void session_on_down(struct session *session, uint32_t nexus, enum plane_down reason,
 		     const struct fault *fault);
 /** Fails the paths of a connection that the data plane keeps, or restores them if @fault is NULL. */
 void session_on_unreachable(struct session *session, const struct fault *fault);
+/** Handles an Async Message of the current connection. RFC 7143, 11.9.1. */
 void session_on_async(struct session *session, const struct plane_async *async);
 
 /* session-stop.c */
+/**
+ * Frees the session and its paths, and its target if that has no other user. The session must have
+ * no connection, unless the daemon is exiting.
+ */
 void session_free(struct session *session);
 /** Reports the result to the commands that wait for the session's login, and releases them. */
 void session_reply_to_logins(struct session *session, const char *detail,
 			     const struct fault *fault);
-/** Removes the session: immediately if it is down, otherwise after its logout. */
+/**
+ * Removes the session. A connected session logs out first. A session that is down is freed before
+ * this returns, and its write drain can then only time out.
+ */
 void session_remove(struct session *session);
-/** Like session_remove(), but a session that is down first completes its write drain. */
+/**
+ * Removes the session without abandoning its write drain. A connected session logs out first. A
+ * session that is down remains while a login can still confirm its drain; otherwise it is freed
+ * before this returns.
+ */
 void session_remove_after_drain(struct session *session);
 /**
  * Returns true if the session only remains for its write drain, so that its removal can be
  * cancelled.
  */
 bool session_can_cancel_removal(const struct session *session);
+/** Keeps a session that only remained for its write drain, and fails its logout command. */
 void session_cancel_removal(struct session *session);
+/** Cancels the session's running or throttled login, if any. The state does not change. */
 void session_cancel_login(struct session *session);
 /** Moves I/O to other paths and logs out, at the request of a command or of the target. */
 void session_log_out(struct session *session, uint32_t drain_ms);
@@ -186,6 +220,7 @@ bool ipsec_applies_to(const struct ipsec_portal *portal, const struct session *s
 void ipsec_drop_plain(struct manager *manager);
 
 /* login-failures.c */
+/** Counts a failed login under the cause of @fault. */
 void login_failure_count(struct manager *manager, const struct fault *fault);
 
 /* drain/begin.c */
@@ -206,6 +241,7 @@ void crash_recovery_start(struct manager *manager, const struct store_image *ima
  * after its probe. In another group, the drain can only time out.
  */
 void write_drain_on_login(struct session *session);
+/** Passes a failed login at the session's own portal to its drain, if it has one. */
 void write_drain_on_login_failure(struct session *session, const struct login_result *result);
 /**
  * Called when @path has been probed on the current nexus. Starts a barrier if its LUN needs one.
@@ -229,6 +265,7 @@ void write_drain_on_lun_idle(const struct session *session, uint32_t nexus, uint
  * it times out.
  */
 void write_drain_detach_session(struct session *session);
+/** Frees all drains at daemon exit. It releases no writes, and keeps the open-nexus records. */
 void write_drains_free(struct manager *manager);
 
 /* drain/tick.c */
@@ -248,6 +285,7 @@ void drain_on_adoption(struct session *session);
 /* drain/note.c */
 /** Notes the progress of the drain for the next daemon. Ignores a connected session. */
 void write_drain_save(const struct session *session);
+/** Deletes the session's note, so that the next daemon does not continue from it. */
 void write_drain_delete_note(const struct session *session);
 /** Continues the previous daemon's drain. Call it after write_drain_begin() of an adopted session. */
 void write_drain_restore(struct session *session);
@@ -323,6 +361,7 @@ void portal_checks_stop(struct target *target);
 struct login_record *login_record_at(const struct target *target, uint16_t slot);
 /** Adds a record that is already stored, replacing one with the same ID. */
 void login_record_add(struct manager *manager, const struct login_record *from);
+/** Frees @record. The state database keeps the login. */
 void login_record_free(struct login_record *record);
 /** Frees @record and deletes it from the state database. Its session must already be removed. */
 void login_record_delete(struct manager *manager, struct login_record *record);
@@ -342,13 +381,15 @@ bool logins_use_fallback(const struct target *target);
  * Called after a login or a change of options.
  */
 void login_keep_for_boot(struct session *session);
-/** Deletes the record written by login_keep_for_boot(). */
+/** Deletes the session's boot-scoped record, if it has one, so that no later daemon restores it. */
 void login_drop_for_boot(struct session *session);
 /** Sets whether the next daemon skips the persistent login of @session, until the host reboots. */
 void login_set_logged_out(const struct session *session, bool logged_out);
+/** Returns true if the login was logged out since the host booted, so that no start restores it. */
 bool login_is_logged_out(const struct login_record *record);
-/** Returns whether the session has logged in since the host booted; see login_note_connected(). */
+/** Returns whether the session has logged in since the host booted, under any daemon. */
 bool login_has_succeeded(const struct session *session);
+/** Notes in the run state that the session has logged in. Only the engine needs this. */
 void login_note_connected(const struct session *session);
 /**
  * Gives a new session the boot-scoped record and previous credentials that an earlier daemon stored
@@ -361,6 +402,7 @@ void login_claim_records(struct session *session);
  */
 void login_put_record(const struct session *session, uint64_t id,
 		      const struct store_options *options, bool is_previous);
+/** Deletes the login record @id from the state database, but not from memory. */
 void login_remove_record(struct manager *manager, uint64_t id);
 /** Rewrites the session's record, if it has one, from the session's current state. */
 void login_store(const struct session *session);
@@ -384,6 +426,7 @@ void previous_credentials_save(struct session *session, const struct store_optio
  * changed.
  */
 void previous_credentials_store(struct session *session);
+/** Drops the previous credentials, if any. Their record is deleted unless the daemon is exiting. */
 void previous_credentials_discard(struct session *session);
 /** Called before the default target secret for mutual CHAP changes to @next (length 0: none). */
 void previous_secret_on_change(struct manager *manager, const struct secret_sealed *next);
