@@ -97,6 +97,12 @@ static void run_command(struct fixture_reserve *reserve, const struct sent *sent
 		result->outcome = sent->nexus == 0 ? PLANE_OUTCOME_NOT_SENT : PLANE_OUTCOME_LOST;
 		return;
 	}
+	if (reserve->unmapped) {
+		fill_result(result, &(struct sim_response){ .status = SCSI_CHECK_CONDITION,
+							    .key = SCSI_KEY_ILLEGAL_REQUEST,
+							    .code = 0x2500 });
+		return;
+	}
 	login = login_of(reserve, lun, command->session_id);
 	if (is_pr_out(command)) {
 		check_stored(reserve);

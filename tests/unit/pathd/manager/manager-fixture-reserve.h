@@ -28,6 +28,7 @@ struct fixture_reserve {
 	} nexuses[FIXTURE_LUNS][FIXTURE_SESSIONS];
 	char initiator[ISCSI_NAME_SIZE];
 	bool hold;            /* hold PERSISTENT RESERVE OUT until fixture_reserve_resume() */
+	bool unmapped;        /* fail reservation commands with LOGICAL UNIT NOT SUPPORTED */
 	unsigned int held;    /* number of such commands waiting */
 	unsigned int changes; /* PERSISTENT RESERVE OUT commands executed */
 	bool unconfirmed;     /* a table enabled a path before its key was confirmed */

@@ -346,6 +346,18 @@ static void unit_attention_of_a_reservation_command_reaches_the_path(void **stat
 	assert_int_equal(paths_of(0), 3);
 }
 
+static void briefly_unmapped_lun_is_no_fence(void **state)
+{
+	log_in_and_join();
+	reserve->unmapped = true;
+	for (uint32_t session = 1; session <= 4; session++)
+		fixture_lose(fixture, session, PLANE_DOWN_RESET);
+	run_ms(3000);
+	reserve->unmapped = false;
+	RUN_UNTIL(paths_of(0) == 4);
+	assert_string_equal(field_of(0, "/0/state"), "joined");
+}
+
 static void member_gets_access_after_a_reboot(void **state)
 {
 	log_in_and_join();
@@ -923,6 +935,7 @@ int main(void)
 		ENGINE(reinstated_path_waits_for_its_key),
 		ENGINE(path_can_be_removed_while_it_registers),
 		ENGINE(unit_attention_of_a_reservation_command_reaches_the_path),
+		ENGINE(briefly_unmapped_lun_is_no_fence),
 		ENGINE(member_gets_access_after_a_reboot),
 		ENGINE(leave_requires_no_reboot),
 		ENGINE(loss_of_one_key_blocks_all_cluster_disks),
