@@ -210,6 +210,18 @@ int cluster_daemon_check_unused(const char *socket, const char *map, int timeout
 			 "the search for the map's users has not finished; repeat the command");
 }
 
+bool cluster_daemon_can_open(const char *socket, const char *map, int timeout_ms)
+{
+	cleanup(json_putp) struct json_object *reply = NULL;
+	struct json_object *parameters = json_object_new_object();
+	struct fault ignored = { 0 };
+
+	json_add_text(parameters, "map", map);
+	return pathd_call(socket, "ListRequiredMaps", parameters, timeout_ms, &reply, &ignored) ==
+		       0 &&
+	       has_text(element_of(reply, "maps", 0), "state", "ready");
+}
+
 int cluster_daemon_waive_reboot(const char *socket, int timeout_ms, struct fault *fault)
 {
 	cleanup(json_putp) struct json_object *reply = NULL;

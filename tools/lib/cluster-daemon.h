@@ -75,6 +75,9 @@ int cluster_daemon_set_joined(const char *socket, const char *map, bool joined, 
 int cluster_daemon_check_unused(const char *socket, const char *map, int timeout_ms,
 				struct fault *fault);
 
+/** cluster_daemon_can_open - return whether the device of @map exists, and has a usable path. */
+bool cluster_daemon_can_open(const char *socket, const char *map, int timeout_ms);
+
 /** cluster_daemon_waive_reboot - let this node register although it has lost a key during this boot. */
 int cluster_daemon_waive_reboot(const char *socket, int timeout_ms, struct fault *fault);
 

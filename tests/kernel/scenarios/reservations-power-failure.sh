@@ -81,6 +81,8 @@ boot_node a
 check "node a waits for an unfence" wait_until 6 has_states unregistered unregistered
 check "status names the command" eval 'ctl status | grep "pathctl pr unfence"'
 check "node a is unfenced" agent on a
+check "its maps can be opened at once" dd if=/dev/mapper/mpath0 of=/dev/mapper/mpath1 bs=4k count=1 \
+	iflag=direct oflag=direct conv=nocreat
 check "node a fences node b" agent off b
 check "monitor succeeds" agent monitor
 check "node a writes" wait_until 3 write_to one

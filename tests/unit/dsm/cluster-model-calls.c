@@ -318,6 +318,11 @@ int cluster_daemon_check_unused(const char *socket, const char *name, int timeou
 	return find_map(name)->has_user ? fail(fault, -ETXTBSY) : 0;
 }
 
+bool cluster_daemon_can_open(const char *socket, const char *map, int timeout_ms)
+{
+	return true;
+}
+
 int cluster_daemon_waive_reboot(const char *socket, int timeout_ms, struct fault *fault)
 {
 	if (current->error)
