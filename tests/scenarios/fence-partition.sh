@@ -29,6 +29,7 @@ power_timeout=1 refused "both cut: monitor names the LUN" "$(map_of a 21)" 1 age
 equals "both cut: no key is removed" "$(keys_on a 11), $(keys_on b 21)" "1 2, 1 2"
 check "both cut: node a writes to its own array" writes a 11
 check "both cut: node b writes to its own array" writes b 21
+refused "both cut: pr status does not show the keys of its last read" "joined +unknown +unknown +unknown" 5 on a ctl pr status
 exits "both cut: the watchdog spares node a" 0 watchdog a
 restore_link p1 b
 
