@@ -62,8 +62,8 @@ static const struct cause_row rows[] = {
 	{ CAUSE_FROM_ERRNO, EKEYREVOKED, "fenced", "Failed", CAUSE_STATUS_FENCED,
 	  "this node is or may have been fenced; reboot it, then run `pathctl pr unfence`" },
 	{ CAUSE_FROM_ERRNO, ENOKEY, "not-registered", "Failed", CAUSE_STATUS_LOST,
-	  "list the keys with `pathctl pr status`; register with `pathctl pr join MAP`, or with "
-	  "`pathctl pr unfence` if this node was fenced" },
+	  "run `pathctl pr unfence` if this node was fenced, or `pathctl pr join MAP` if it has "
+	  "never joined; `pathctl pr status` lists the keys" },
 	{ CAUSE_FROM_ERRNO, ENODATA, "outcome-unknown", "Failed", CAUSE_STATUS_UNKNOWN,
 	  "the outcome is unknown; run `pathctl pr verify` to read the current state" },
 	{ CAUSE_FROM_ERRNO, EKEYREJECTED, "foreign-keys", "Failed", CAUSE_STATUS_FOREIGN,

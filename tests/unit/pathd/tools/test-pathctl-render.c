@@ -192,7 +192,7 @@ static void reservations_are_printed_as_trees(void **state)
 	      "├─ keys: 1, generation 1\n"
 	      "│  └─ aabbccccbbaa0001  this node  2 registrations\n"
 	      "└─ paths: 0\n"
-	      "local  reservations not in use\n");
+	      "local  not a cluster disk\n");
 }
 
 static void keys_are_printed_as_table(void **state)

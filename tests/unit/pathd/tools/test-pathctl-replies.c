@@ -102,7 +102,7 @@ static const struct exit_row {
 	{ { "pr", "status", "a" },
 	  { NODE_STATE("", DISK("off")) },
 	  STATUS_UNSUPPORTED,
-	  "not in use" },
+	  "not a cluster disk" },
 	{ { "pr", "status", "a" }, { NODE_STATE("", "") }, STATUS_UNKNOWN, "no maps" },
 	{ { "pr", "status" },
 	  { NODE_STATE("\"deleted\":[\"b\"],", "") },
