@@ -225,6 +225,8 @@ static void on_timer(struct wheel_timer *timer)
 	if ((now_ms >= map->stall.rests_until_ms || has_busy_session(map)) &&
 	    sample_map(map, now_ms))
 		schedule(map, SUSPECT_PERIOD_MS);
+	if (map->work.obstacle == DM_OBSTACLE_STUCK_PATH) /* only a sample shows its end */
+		dm_map_update(map);
 }
 
 void dm_map_sample_soon(struct dm_map *map)
