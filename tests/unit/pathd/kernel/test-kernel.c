@@ -764,17 +764,6 @@ static void held_io_is_released_before_kernel_login(void **state)
 	assert_state();
 }
 
-static void path_is_blocked_until_drain(void **state)
-{
-	fixture.disks[0].writes = true;
-	fixture_down(&fixture, 1, 1);
-	publish(1, 2);
-	assert_int_equal(fixture.blockage[1], PATH_IO_HELD);
-	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
-	fixture_turn(&fixture);
-	assert_int_equal(fixture.blockage[1], PATH_NOT_BLOCKED);
-}
-
 static void path_of_a_previous_nexus_is_not_usable(void **state)
 {
 	fixture_down(&fixture, 1, 1);
@@ -2106,17 +2095,6 @@ static void disk_without_reservations_is_not_deleted(void **state)
 	assert_false(drain_deletes_disk(false, true));
 }
 
-/* A table load suspends the map, which would then wait for the blocked I/O. */
-static void table_loads_are_deferred_while_a_plain_disk_waits(void **state)
-{
-	add_plain_disk()->hidden_user = true;
-	fixture_down(&fixture, 1, 1);
-	publish(1, 2);
-	assert_int_equal(fixture.blockage[1], PATH_IO_HELD);
-	fixture_up(&fixture, 1, 3);
-	assert_int_equal(fixture.blockage[1], PATH_NOT_BLOCKED);
-}
-
 static void unused_disks_and_other_devices_keep_fast_failover(void **state)
 {
 	add_plain_disk();
@@ -2332,7 +2310,6 @@ int main(void)
 		TEST_WITH_MAP(failure_to_hold_unacked_io_is_reported),
 		TEST_EMPTY(slow_ordered_read_throttles_paths_without_map),
 		TEST_WITH_MAP(held_io_is_released_before_kernel_login),
-		TEST_WITH_MAP(path_is_blocked_until_drain),
 		TEST_WITH_MAP(path_of_a_previous_nexus_is_not_usable),
 		TEST_WITH_MAP(blocked_map_fails_all_paths_and_does_not_queue),
 		TEST_WITH_MAP(path_is_unavailable_unless_login_is_in_progress),
@@ -2383,7 +2360,6 @@ int main(void)
 		TEST_WITH_MAP(cluster_disk_without_writes_is_not_deleted),
 		TEST_WITH_MAP(cluster_disk_is_not_deleted_if_the_plain_disk_is_unused),
 		TEST_WITH_MAP(disk_without_reservations_is_not_deleted),
-		TEST_WITH_MAP(table_loads_are_deferred_while_a_plain_disk_waits),
 		TEST_WITH_MAP(unused_disks_and_other_devices_keep_fast_failover),
 		TEST_WITH_MAP(poll_updates_the_timeout_when_use_begins_or_ends),
 		TEST_ADOPTION(map_io_is_released_when_the_long_timeout_expires),

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The simulation of the kernel data plane; tests/fuzz/kernel-plane.sh runs it. The linker takes a
-# file from the libraries only if the simulation does not define its functions.
-executable(
+# The simulation of the kernel data plane. The linker takes a file from the libraries only if the
+# simulation does not define its functions.
+simulate_kernel = executable(
   'simulate-kernel',
   files(
     'fake-dm.c',
@@ -16,3 +16,6 @@ executable(
   ),
   dependencies : [kernel_glue_dep, kernel_sessions_dep, dm_maps_dep, virtual_time_dep],
 )
+
+# tests/fuzz/kernel-plane.sh runs more seeds.
+test('simulation', simulate_kernel, args : ['1', '40'], suite : ['unit', 'kernel'], timeout : 120)
