@@ -174,19 +174,21 @@ void skipped_luns_remove(struct nexus *nexus, uint64_t lun);
 bool skipped_luns_have_tgt_controller(const struct nexus *nexus);
 
 /**
- * Starts processing a new LUN list. Next, call skipped_luns_recheck() for each listed LUN that has
+ * Starts processing a new LUN list. Next, call skipped_luns_keep() for each listed LUN that has
  * no path, and then skipped_luns_end().
  */
 void skipped_luns_begin(struct nexus *nexus);
-/**
- * Returns whether @lun was skipped. If so, sends an INQUIRY, and creates a path if it is now a
- * disk.
- */
-bool skipped_luns_recheck(struct nexus *nexus, uint64_t lun);
+/** Returns whether @lun was skipped. If so, records that the target still lists it. */
+bool skipped_luns_keep(struct nexus *nexus, uint64_t lun);
+/** Removes the skipped LUNs that the new list lacks. */
 void skipped_luns_end(struct nexus *nexus);
 /** Records how many listed LUNs exceed the session's limit, or use an unknown addressing method. */
 void skipped_luns_set_counts(struct nexus *nexus, uint32_t over_limit, uint32_t unknown);
 
+/** Returns whether an INQUIRY to @lun, which must be a skipped LUN, is outstanding. */
+bool skipped_lun_has_inquiry(const struct nexus *nexus, uint64_t lun);
+/** Records the outstanding INQUIRY to a skipped LUN. @task: NULL when it has completed */
+void skipped_lun_set_inquiry(struct nexus *nexus, uint64_t lun, struct task *task);
 /** Abandons the outstanding INQUIRY commands. Call when the connection is lost. */
 void skipped_luns_stop(struct nexus *nexus);
 void skipped_luns_free(struct nexus *nexus);
@@ -291,7 +293,11 @@ void luns_delete_queried(struct nexus *nexus, const uint64_t *lun);
 void lun_deletion_schedule(struct nexus *nexus, uint64_t lun, bool replaced);
 /** Returns whether the deletion of the LUN's device is scheduled. */
 bool lun_deletion_is_pending(const struct nexus *nexus, uint64_t lun);
-void lun_deletions_run(struct manager *manager);
+/**
+ * Runs the scheduled deletions, and returns NULL when none is left. Stops after the deletion of a
+ * replaced LUN, and returns its nexus. The caller then creates a path to *@replaced_lun.
+ */
+struct nexus *lun_deletions_run(struct manager *manager, uint64_t *replaced_lun);
 void lun_deletions_free(struct manager *manager);
 
 /* path-scan.c */

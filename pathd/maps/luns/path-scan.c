@@ -7,6 +7,8 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "pathd/scsi-cdb.h"
+#include "pathd/scsi-vpd.h"
 #include "maps/identity/identity.h"
 #include "maps/paths/paths.h"
 #include "maps/records/expiry.h"
@@ -33,6 +35,54 @@ void path_found(struct nexus *nexus, uint64_t lun)
 	path->listing = PATH_LISTED;
 	path_event(path, &up);
 }
+
+/* ---- INQUIRY to a skipped LUN, which may have become a disk ---- */
+
+static bool is_disk(const struct nexus *nexus, const struct task *task,
+		    const struct plane_result *result)
+{
+	struct scsi_inquiry inquiry;
+
+	return result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD &&
+	       scsi_inquiry_decode(task->buffer->data, result->transferred, &inquiry) == 0 &&
+	       inquiry.qualifier == 0 && inquiry.product.device_type == 0 &&
+	       (nexus->manager->setup.config->claim.management_luns ||
+		!dsm_product_is_management(&inquiry.product));
+}
+
+static void on_inquiry_done(struct task *task, const struct plane_result *result)
+{
+	struct nexus *nexus = task->nexus;
+	const uint64_t lun = task->command.lun;
+	const bool found = is_disk(nexus, task, result);
+
+	skipped_lun_set_inquiry(nexus, lun, NULL);
+	task_free(task);
+	if (found && !path_at(nexus, lun))
+		path_found(nexus, lun);
+	nexus_settle(nexus);
+}
+
+static const struct task_ops inquiry_ops = {
+	.purpose = "check of a skipped LUN",
+	.data_bytes = SCSI_INQUIRY_BYTES,
+	.step = on_inquiry_done,
+};
+
+static void recheck_skipped_lun(struct nexus *nexus, uint64_t lun)
+{
+	uint8_t cdb[SCSI_CDB_SIZE];
+	struct task *task;
+
+	if (skipped_lun_has_inquiry(nexus, lun))
+		return;
+	task = task_new(nexus, &inquiry_ops);
+	skipped_lun_set_inquiry(nexus, lun, task);
+	task_execute(task, lun, cdb, (uint8_t)scsi_cdb_inquiry(cdb, SCSI_INQUIRY_BYTES),
+		     SCSI_INQUIRY_BYTES, task_timeout_ms(task));
+}
+
+/* ---- applying a LUN list ---- */
 
 /*
  * Rescans with exponential backoff after the LUN of a map has vanished. A restarted target may
@@ -83,8 +133,10 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 			nexus->skipped_luns.unattached++;
 			continue;
 		}
-		if (skipped_luns_recheck(nexus, luns[i]))
+		if (skipped_luns_keep(nexus, luns[i])) {
+			recheck_skipped_lun(nexus, luns[i]);
 			continue;
+		}
 		found |= luns[i] != 0; /* LUN 0 is often just the controller */
 		path_found(nexus, luns[i]);
 	}

@@ -38,26 +38,31 @@ bool lun_deletion_is_pending(const struct nexus *nexus, uint64_t lun)
 	return false;
 }
 
-static void run_deletion(struct manager *manager, const struct lun_deletion *deletion)
+/* Returns the nexus if the LUN needs a new path, otherwise NULL. */
+static struct nexus *run_deletion(struct manager *manager, const struct lun_deletion *deletion)
 {
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
 	struct nexus *nexus = nexus_by_id(manager, deletion->nexus_id);
 
 	if (!nexus || path_at(nexus, deletion->lun))
-		return; /* the session was removed with all its LUNs, or this LUN is back */
+		return NULL; /* the session was removed with all its LUNs, or this LUN is back */
 	if (host)
 		host->lun_delete(manager->plane, deletion->nexus_id, deletion->lun);
-	if (deletion->replaced && nexus->number != 0)
-		path_found(nexus, deletion->lun);
+	return deletion->replaced && nexus->number != 0 ? nexus : NULL;
 }
 
-void lun_deletions_run(struct manager *manager)
+struct nexus *lun_deletions_run(struct manager *manager, uint64_t *replaced_lun)
 {
 	for (struct lun_deletion *deletion;
 	     (deletion = list_pop(&manager->maps->lun_deletions, struct lun_deletion, node));) {
-		run_deletion(manager, deletion);
+		struct nexus *nexus = run_deletion(manager, deletion);
+
+		*replaced_lun = deletion->lun;
 		free(deletion);
+		if (nexus)
+			return nexus;
 	}
+	return NULL;
 }
 
 void lun_deletions_free(struct manager *manager)

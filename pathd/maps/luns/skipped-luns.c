@@ -2,7 +2,7 @@
 /*
  * LUNs that a target reports but that get no path: controllers, enclosures, management LUNs, and
  * numbers without a logical unit. pathd logs each one once and counts them. After each REPORT LUNS,
- * it sends one INQUIRY to each of them to check whether it has become a disk.
+ * path-scan.c sends one INQUIRY to each of them to check whether it has become a disk.
  */
 
 #include <errno.h>
@@ -15,7 +15,6 @@
 #include "util/memory.h"
 #include "pathd/dsm-quirks.h"
 #include "pathd/scsi-cdb.h"
-#include "pathd/scsi-vpd.h"
 #include "maps/paths/task.h"
 #include "luns.h"
 #include "maps/paths/paths.h"
@@ -116,56 +115,18 @@ bool skipped_luns_have_tgt_controller(const struct nexus *nexus)
 
 /* ---- rechecking the device type ---- */
 
-static bool is_disk(const struct nexus *nexus, const struct task *task,
-		    const struct plane_result *result)
+bool skipped_lun_has_inquiry(const struct nexus *nexus, uint64_t lun)
 {
-	struct scsi_inquiry inquiry;
-
-	return result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD &&
-	       scsi_inquiry_decode(task->buffer->data, result->transferred, &inquiry) == 0 &&
-	       inquiry.qualifier == 0 && inquiry.product.device_type == 0 &&
-	       (nexus->manager->setup.config->claim.management_luns ||
-		!dsm_product_is_management(&inquiry.product));
+	return find(nexus, lun)->inquiry_task != NULL;
 }
 
-static void on_inquiry_done(struct task *task, const struct plane_result *result)
+void skipped_lun_set_inquiry(struct nexus *nexus, uint64_t lun, struct task *task)
 {
-	struct nexus *nexus = task->nexus;
-	const uint64_t lun = task->command.lun;
-	const bool found = is_disk(nexus, task, result);
-	struct skipped_lun *entry = find(nexus, lun);
-
-	entry->inquiry_task = NULL;
-	nexus->skipped_luns.inquiries_pending--;
-	task_free(task);
-	if (found && !path_at(nexus, lun))
-		path_found(nexus, lun);
-	nexus_settle(nexus);
-}
-
-static const struct task_ops inquiry_ops = {
-	.purpose = "check of a skipped LUN",
-	.data_bytes = SCSI_INQUIRY_BYTES,
-	.step = on_inquiry_done,
-};
-
-bool skipped_luns_recheck(struct nexus *nexus, uint64_t lun)
-{
-	struct skipped_lun *entry = find(nexus, lun);
-	uint8_t cdb[SCSI_CDB_SIZE];
-	struct task *task;
-
-	if (!entry)
-		return false;
-	entry->listed = true;
-	task = entry->inquiry_task ? NULL : task_new(nexus, &inquiry_ops);
-	if (!task)
-		return true;
-	entry->inquiry_task = task;
-	nexus->skipped_luns.inquiries_pending++;
-	task_execute(task, lun, cdb, (uint8_t)scsi_cdb_inquiry(cdb, SCSI_INQUIRY_BYTES),
-		     SCSI_INQUIRY_BYTES, task_timeout_ms(task));
-	return true;
+	find(nexus, lun)->inquiry_task = task;
+	if (task)
+		nexus->skipped_luns.inquiries_pending++;
+	else
+		nexus->skipped_luns.inquiries_pending--;
 }
 
 /* ---- processing a LUN list ---- */
@@ -176,6 +137,15 @@ void skipped_luns_begin(struct nexus *nexus)
 
 	list_for_each(entry, &nexus->skipped_luns.luns, node)
 		entry->listed = false;
+}
+
+bool skipped_luns_keep(struct nexus *nexus, uint64_t lun)
+{
+	struct skipped_lun *entry = find(nexus, lun);
+
+	if (entry)
+		entry->listed = true;
+	return entry != NULL;
 }
 
 void skipped_luns_end(struct nexus *nexus)

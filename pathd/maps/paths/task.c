@@ -74,7 +74,6 @@ struct task *task_new(struct nexus *nexus, const struct task_ops *ops)
 	task->revalidation_seq = nexus->revalidation_seq;
 	task->wwid_check_seq = nexus->manager->maps->wwid_check_seq;
 	task->command.session_id = nexus->id;
-	task->command.done = on_done;
 	task->command.owner = task;
 	list_init(&task->in_check_queue);
 	list_append(&nexus->manager->maps->tasks, &task->node);
@@ -147,6 +146,7 @@ void task_execute_command(struct task *task)
 {
 	assert(!task->busy);
 	task->busy = true;
+	task->command.done = on_done;
 	lun_send_command(task->manager, &task->command, task->ops->purpose);
 }
 
