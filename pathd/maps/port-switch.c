@@ -124,26 +124,6 @@ bool port_switch_may_provide_path(const struct map *map)
 	return map->port_switch && map->port_switch->machine.may_provide_path;
 }
 
-void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups, size_t count)
-{
-	struct port_switch *port_switch = map->port_switch;
-
-	if (!port_switch)
-		return;
-	if (port_switch->stale) {
-		port_switch->stale = false;
-		task_port_groups(map);
-		return;
-	}
-	port_switch->report = (struct dsm_switch_report){ 0 };
-	for (size_t i = 0; i < count; i++) {
-		port_switch->report.active |= dsm_alua_state_active(groups[i].state);
-		port_switch->report.transition |= groups[i].state == DSM_ALUA_TRANSITIONING;
-	}
-	port_switch->report_updated = true;
-	map_touch(map);
-}
-
 /* ---- SET TARGET PORT GROUPS ---- */
 
 static enum dsm_switch_result classify_result(const struct plane_result *result,

@@ -22,8 +22,6 @@ struct port_switch {
 
 /** Runs the state machine. Call from map_reconcile(), before the table is built. */
 void port_switch_reconcile(struct map *map);
-/** Handles a REPORT TARGET PORT GROUPS result. Call after it has been applied to the paths. */
-void port_switch_on_groups(struct map *map, const struct scsi_port_group *groups, size_t count);
 /** Returns whether pathd switches port groups automatically. If so, standby groups get no I/O. */
 bool port_switch_is_automatic(const struct map *map);
 /** Returns whether a switch could give the map a usable path. */

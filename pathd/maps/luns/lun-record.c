@@ -246,26 +246,6 @@ void lun_records_set_missing(const struct nexus *nexus, const uint64_t *luns, si
 	}
 }
 
-void luns_probe_attached(struct nexus *nexus)
-{
-	const struct lun_record *record;
-	bool needs_format = false;
-
-	list_for_each(record, &nexus->manager->maps->lun_records, node) {
-		const uint64_t lun = nexus_lun(nexus, record->stored.lun);
-
-		if (!record->stored.attached || path_at(nexus, lun) ||
-		    strcmp(record->stored.target_name, nexus->target) != 0)
-			continue;
-		if (lun_form_is_known(nexus, record->stored.lun))
-			path_found(nexus, lun);
-		else
-			needs_format = true;
-	}
-	if (needs_format)
-		lun_form_query(nexus);
-}
-
 void lun_records_delete_transient(const struct nexus *nexus)
 {
 	struct manager *manager = nexus->manager;

@@ -233,8 +233,6 @@ void lun_records_suspect(const struct nexus *nexus);
 void lun_record_set_missing(struct lun_record *record);
 /** Calls lun_record_set_missing() for each detached LUN of the target that is not in @luns. */
 void lun_records_set_missing(const struct nexus *nexus, const uint64_t *luns, size_t count);
-/** Creates paths for the attached LUNs of the target, whether or not REPORT LUNS lists them. */
-void luns_probe_attached(struct nexus *nexus);
 /**
  * Call when a session is removed. If it is the last one to its target, deletes the target's
  * memory-only records, such as those of LUNs that were added by a sysfs scan.
@@ -303,6 +301,8 @@ void lun_deletions_free(struct manager *manager);
 /* path-scan.c */
 /** Creates and probes a path for a LUN that has none. */
 void path_found(struct nexus *nexus, uint64_t lun);
+/** Creates paths for the attached LUNs of the target, whether or not REPORT LUNS lists them. */
+void luns_probe_attached(struct nexus *nexus);
 void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count);
 /** Schedules a LUN scan in @pause_ms, unless one is scheduled earlier. */
 void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms);
@@ -312,9 +312,21 @@ void nexus_schedule_periodic_scan(struct nexus *nexus);
 void task_scan(struct nexus *nexus);
 /** Likewise for a hint from the target, unless failed scans are waiting for their retry. */
 void nexus_scan_if_due(struct nexus *nexus);
+/**
+ * Polls one LUN for a REPORTED LUNS DATA HAS CHANGED unit attention. Call this before each REPORT
+ * LUNS, because that command clears the unit attention for all LUNs.
+ */
+void lun_revalidate_poll(struct nexus *nexus);
+/** Returns whether LUN 0 may be polled although it has no path. */
+bool lun_zero_may_be_polled(const struct nexus *nexus);
+/**
+ * Sends TEST UNIT READY to LUN 0, to receive a pending unit attention.
+ * @again: a LUN change is already known, so a unit attention must not start another revalidation
+ */
+void lun_zero_poll(struct nexus *nexus, bool again);
 /** Discards the scan state of the previous connection. */
 void lun_scan_reset(struct nexus *nexus);
 /** Cancels the running and the scheduled scan. */
 void lun_scan_stop(struct nexus *nexus);
-/** Sets up the scan timers of a new nexus. */
+/** Sets up the timer for the periodic scans of a new nexus. */
 void lun_scan_init(struct nexus *nexus);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Scans a target's LUNs with REPORT LUNS, and applies the list: creates paths for new LUNs, and
- * removes the paths of vanished LUNs.
+ * Finds out which LUNs a target presents. A scan polls for a LUN change, sends REPORT LUNS, and
+ * applies the list: it creates paths for new LUNs, and removes the paths of vanished LUNs.
  */
 #include <stdlib.h>
 
 #include "base/array.h"
 #include "base/cleanup.h"
 #include "pathd/scsi-cdb.h"
+#include "pathd/scsi-sense.h"
 #include "pathd/scsi-vpd.h"
 #include "maps/identity/identity.h"
 #include "maps/paths/paths.h"
@@ -34,6 +35,26 @@ void path_found(struct nexus *nexus, uint64_t lun)
 
 	path->listing = PATH_LISTED;
 	path_event(path, &up);
+}
+
+void luns_probe_attached(struct nexus *nexus)
+{
+	const struct lun_record *record;
+	bool needs_format = false;
+
+	list_for_each(record, &nexus->manager->maps->lun_records, node) {
+		const uint64_t lun = nexus_lun(nexus, record->stored.lun);
+
+		if (!record->stored.attached || path_at(nexus, lun) ||
+		    strcmp(record->stored.target_name, nexus->target) != 0)
+			continue;
+		if (lun_form_is_known(nexus, record->stored.lun))
+			path_found(nexus, lun);
+		else
+			needs_format = true;
+	}
+	if (needs_format)
+		lun_form_query(nexus);
 }
 
 /* ---- INQUIRY to a skipped LUN, which may have become a disk ---- */
@@ -169,20 +190,6 @@ void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count)
 
 /* ---- rescans ---- */
 
-static void on_requested_scan(struct wheel_timer *timer)
-{
-	struct nexus *nexus = container_of(timer, struct nexus, scan.requested);
-
-	switch (nexus->kind) {
-	case NEXUS_ISCSI:
-		task_scan(nexus);
-		break;
-	case NEXUS_SCSI:
-		scsi_port_list(container_of(nexus, struct scsi_port, nexus));
-		break;
-	}
-}
-
 void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms)
 {
 	struct manager *manager = nexus->manager;
@@ -243,6 +250,79 @@ static void record_list(struct nexus *nexus, const struct dsm_scan *scan, bool i
 		if (other->target == nexus->target && other->state == MANAGER_SESSION_UP &&
 		    other->scan.list_hash != hash)
 			nexus_scan_later(other, 0);
+}
+
+/* ---- polling for the unit attention that REPORT LUNS would clear ---- */
+
+static void on_poll_done(struct task *task, const struct plane_result *result)
+{
+	struct nexus *nexus = nexus_by_id(task->manager, task->command.session_id);
+	struct dsm_outcome outcome;
+
+	task_read_outcome(result, &outcome);
+	if (nexus && nexus->number == task->number && outcome.sense.valid &&
+	    outcome.sense.key == SCSI_KEY_ILLEGAL_REQUEST)
+		nexus->watch.lun0_unsupported = true;
+	task_free(task);
+}
+
+static const struct task_ops poll_ops = {
+	.purpose = "poll for LUN changes",
+	.own_events = DSM_EVENT_LUNS,
+	.step = on_poll_done,
+};
+
+/* Do not poll an unwanted LUN 0: the command would make the kernel create a disk for it. */
+bool lun_zero_may_be_polled(const struct nexus *nexus)
+{
+	return !nexus->watch.lun0_unsupported && lun_should_have_path(nexus, 0);
+}
+
+void lun_zero_poll(struct nexus *nexus, bool again)
+{
+	uint8_t cdb[SCSI_CDB_SIZE];
+	const unsigned int length = scsi_cdb_test_unit_ready(cdb);
+	struct task *task = task_new(nexus, &poll_ops);
+
+	task->command.is_probe = again;
+	task->command.routine = routine_is_running(nexus->manager);
+	task_execute(task, 0, cdb, (uint8_t)length, 0, task_timeout_ms(task));
+}
+
+/*
+ * Returns the next path in service after the one that was polled last. The list is sorted by path
+ * ID.
+ */
+static struct path *next_path(struct nexus *nexus)
+{
+	struct path *first = NULL;
+	struct path *path;
+
+	list_for_each(path, &nexus->paths, node) {
+		if (!dsm_path_in_service(&path->dsm))
+			continue;
+		if (path->id > nexus->watch.polled_path)
+			return path;
+		if (!first)
+			first = path;
+	}
+	return first;
+}
+
+void lun_revalidate_poll(struct nexus *nexus)
+{
+	struct path *path = path_at(nexus, 0);
+
+	if (!path && lun_zero_may_be_polled(nexus)) {
+		lun_zero_poll(nexus, false);
+		return;
+	}
+	if (!path || !dsm_path_in_service(&path->dsm))
+		path = next_path(nexus);
+	if (!path)
+		return;
+	nexus->watch.polled_path = path->id;
+	path_check_now(path);
 }
 
 /* ---- REPORT LUNS ---- */
@@ -431,7 +511,6 @@ void task_scan(struct nexus *nexus)
 
 void lun_scan_init(struct nexus *nexus)
 {
-	wheel_timer_init(&nexus->scan.requested, on_requested_scan);
 	wheel_timer_init(&nexus->scan.periodic, on_periodic_scan);
 }
 

@@ -81,6 +81,27 @@ struct lost_paths lost_paths_of(const struct map *map);
 /** Adds a stored lost path to @record. */
 void map_record_add_lost_path(struct map_record *record, const struct store_lost_path *lost);
 
+/* nexus-state.c */
+/** Changes ->state, and asserts that the transition is legal. @why: for the log; NULL: log nothing */
+void nexus_set_state(struct nexus *nexus, enum manager_session_state state, const char *why);
+/** Emits the event for a change from @before to @state. Does not change ->state. */
+void nexus_log_state(struct nexus *nexus, enum manager_session_state before,
+		     enum manager_session_state state, const char *why);
+/** Reports @text or @fault to the command that waits for a rescan of @nexus, if there is one. */
+void nexus_complete_rescan(struct nexus *nexus, const char *text, const struct fault *fault);
+/**
+ * Marks a pre-existing nexus as being adopted. Pre-existing maps are left unchanged until its LUNs
+ * are probed, or pathd stops waiting for it.
+ */
+void nexus_adoption_begin(struct nexus *nexus);
+/** Stops waiting for the adoption of @nexus. Does nothing if it is not being adopted. */
+void nexus_adoption_end(struct nexus *nexus);
+#define NEXUS_SUMMARY_SIZE 96
+/** Formats the session ID and the number of paths and usable paths. */
+void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE]);
+/** Reports an event of a session. Arguments after the nexus: the event, its level, and a format. */
+#define nexus_event(nexus, ...) origin_event(&(nexus)->origin, __VA_ARGS__)
+
 /* nexus.c */
 /**
  * Initializes @nexus and adds it to the manager, not yet attached to the data plane. @nexus must be
@@ -95,16 +116,6 @@ void nexus_clear(struct nexus *nexus);
 void nexus_reserve_id(struct manager *manager, uint32_t id);
 /** Returns whether a session has or had @id, in this run of the daemon or an earlier one. */
 bool nexus_id_is_known(const struct manager *manager, uint32_t id);
-/**
- * Marks a pre-existing nexus as being adopted. Pre-existing maps are left unchanged until its LUNs
- * are probed, or pathd stops waiting for it.
- */
-void nexus_adoption_begin(struct nexus *nexus);
-/** Stops waiting for the adoption of @nexus. Does nothing if it is not being adopted. */
-void nexus_adoption_end(struct nexus *nexus);
-#define NEXUS_SUMMARY_SIZE 96
-/** Formats the session ID and the number of paths and usable paths. */
-void nexus_summarize(const struct nexus *nexus, char text[NEXUS_SUMMARY_SIZE]);
 /** Probes the known paths and scans for LUNs. Call when the nexus has connected. */
 void nexus_bring_up(struct nexus *nexus);
 /** Takes the paths of a nexus down while it stays attached and in the state UP. Logs @why. */
@@ -113,13 +124,6 @@ void nexus_begin_unreachable(struct nexus *nexus, const char *why);
 void nexus_end_unreachable(struct nexus *nexus);
 /** Marks all paths as down and abandons their commands. Call when the connection is lost. */
 void nexus_take_down(struct nexus *nexus);
-void nexus_set_state(struct nexus *nexus, enum manager_session_state state, const char *why);
-/** Reports an event of a session. Arguments after the nexus: the event, its level, and a format. */
-#define nexus_event(nexus, ...) origin_event(&(nexus)->origin, __VA_ARGS__)
-/**
- * If the scan and all probes have finished, marks the session as up and completes waiting commands.
- */
-void nexus_settle(struct nexus *nexus);
 
 /* scsi-port.c */
 /**
@@ -149,11 +153,15 @@ bool nexus_is_iscsid_session(const struct nexus *nexus);
 const char *nexus_shown_target(const struct nexus *nexus);
 const char *nexus_shown_transport(const struct nexus *nexus);
 
-/* task.c, task-probe.c, task-check.c: SCSI commands that pathd itself sends */
+/* task.c, task-probe.c, task-check.c, port-groups.c: SCSI commands that pathd itself sends */
 #define PROBES_PER_NEXUS 8      /* our limit: a target's command window starts small */
 #define CHECKS_PER_NEXUS 32     /* our limit: their commands fit a command window of 128 */
 #define CHECKS_PER_SLOW_NEXUS 8 /* our limit: their commands fit a command window of 32 */
 void task_probe(struct path *path);
+/**
+ * If the scan and all probes have finished, marks the session as up and completes waiting commands.
+ */
+void nexus_settle(struct nexus *nexus);
 void task_check(struct path *path);
 void task_port_groups(struct map *map);
 /** Sends REPORT TARGET PORT GROUPS for a path that has no map. */
@@ -187,12 +195,14 @@ enum check_finding {
 /** Applies the result of a path check. @rule is NULL if all commands succeeded. */
 void path_on_check(struct path *path, uint32_t nexus_number, const struct dsm_rule *rule,
 		   enum check_finding finding);
+/** Probes @path again on its current connection. */
+void path_request_probe(struct path *path);
+/** Probes all paths of the map again, for example because one path has seen a new size first. */
+void map_reprobe_paths(struct map *map);
 /** Checks the path now, if it is in service. */
 void path_check_now(struct path *path);
 /** Rereads the WWID as soon as the path is in service. A check that is already running does not count. */
 void path_check_wwid(struct path *path);
-/** Recomputes the path's timer after its configuration has changed. */
-void path_update_timer(struct path *path);
 /**
  * Applies the error rule that an I/O or a command of pathd has matched. Returns false if @path was
  * freed.

@@ -29,6 +29,26 @@ void routine_schedule(struct manager *manager, struct wheel_timer *timer, uint32
 		  next_multiple(manager_now_ms(manager), period_ms));
 }
 
+void path_arm_timer(struct path *path)
+{
+	struct manager_maps *maps = path->nexus->manager->maps;
+	const struct dsm_path *dsm = &path->dsm;
+
+	if (!dsm->has_wake)
+		wheel_timer_stop(&path->timer);
+	else if (dsm->slack_ms > 0)
+		wheel_set(&maps->routine, &path->timer,
+			  next_multiple(dsm->wake_ms - 1, dsm->slack_ms));
+	else
+		wheel_set(&maps->timers, &path->timer, dsm->wake_ms);
+}
+
+void path_update_timer(struct path *path)
+{
+	dsm_path_retime(&path->dsm, manager_now_ms(path->nexus->manager));
+	path_arm_timer(path);
+}
+
 static bool is_working(const struct path *path)
 {
 	return path->nexus->state == MANAGER_SESSION_UP && path->nexus->scan.state == SCAN_LISTED &&

@@ -20,6 +20,11 @@ static inline bool routine_is_running(const struct manager *manager)
 /** Sets @timer to the start of the next period, which is the same for all objects. */
 void routine_schedule(struct manager *manager, struct wheel_timer *timer, uint32_t period_ms);
 
+/** Sets or stops the timer of @path, on the wheel that suits the wake-up of its state machine. */
+void path_arm_timer(struct path *path);
+/** Recomputes the path's timer after its configuration has changed. */
+void path_update_timer(struct path *path);
+
 /**
  * routine_has_turn - return whether @nexus must query its target in the period that @timer began.
  *

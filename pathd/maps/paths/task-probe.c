@@ -2,7 +2,7 @@
 /*
  * Probes a path. The commands that the DSM state machine is expected to request next are sent in
  * one batch with the current one, so that a probe takes two or three round trips instead of a
- * dozen.
+ * dozen. A nexus is up when its scan and the last of its probes have finished.
  */
 #include <string.h>
 
@@ -228,4 +228,47 @@ void task_probe(struct path *path)
 	dsm_probe_init(&task->buffer->probe, &config);
 	event.now_ms = manager_now_ms(nexus->manager);
 	step(task, &event);
+}
+
+/* ---- the end of all probes of a nexus ---- */
+
+/* A deferred test waits for the write drain, which after a crash waits for the nexus to settle. */
+static bool awaits_transfer_test(const struct nexus *nexus)
+{
+	const struct path *path;
+
+	if (nexus->state != MANAGER_SESSION_PROBING || nexus->transfer.state != TRANSFER_PENDING ||
+	    nexus->transfer.deferred)
+		return false;
+	list_for_each(path, &nexus->paths, node)
+		if (path_is_testable(path))
+			return true;
+	return false;
+}
+
+void nexus_settle(struct nexus *nexus)
+{
+	char text[NEXUS_SUMMARY_SIZE];
+
+	nexus_place_skipped(nexus);
+	if (nexus->number == 0 || nexus->scan.task || nexus->scan.state == SCAN_NOT_DONE ||
+	    nexus->probes.running > 0 || nexus->skipped_luns.inquiries_pending > 0 ||
+	    !list_empty(&nexus->probes.waiting) || awaits_transfer_test(nexus))
+		return;
+	nexus_summarize(nexus, text);
+	nexus_clear_duplicates(nexus);
+	luns_sync_disks(nexus);
+	luns_delete_leftover(nexus);
+	if (nexus->state == MANAGER_SESSION_PROBING) {
+		nexus_set_state(nexus, MANAGER_SESSION_UP, text);
+		manager_schedule_trim(nexus->manager);
+		lun_revalidate_arm_poll(nexus);
+	}
+	nexus_recount_missing(nexus);
+	nexus_adoption_end(nexus);
+	nexus->adoption.state = NEXUS_ADOPTION_NONE;
+	list_remove(&nexus->settled);
+	list_append(&nexus->manager->maps->settled_nexuses, &nexus->settled);
+	manager_settle_soon(nexus->manager);
+	nexus_complete_rescan(nexus, text, NULL);
 }
