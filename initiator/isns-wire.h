@@ -99,10 +99,11 @@ int isns_buffer_add(struct isns_buffer *buffer, const void *bytes, size_t length
 		    struct fault *fault);
 
 /**
- * isns_wire_receive - process received bytes, like isns_listener_receive().
+ * isns_wire_receive - process 1 .. isns_wire_want() received bytes.
  *
  * Returns 1 if ->message holds a complete response. The response has at least a status and is valid
- * until the next call.
+ * until the next call. Returns 0 if more bytes are needed, or a negative errno in @fault, after
+ * which the caller must close the connection.
  */
 int isns_wire_receive(struct isns_wire *wire, const uint8_t *bytes, size_t length,
 		      struct fault *fault);

@@ -42,7 +42,10 @@ void path_enter_service(struct dsm_path *path, enum dsm_path_state state,
 void path_set_marginal(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms);
 /** Enter FAILED and schedule the next check. */
 void path_fail(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms);
-/** Like path_fail(), for the I/O result in @event. The path then needs a transfer test. */
+/**
+ * Enter FAILED because of the I/O result in @event, and schedule the next check. The path then
+ * needs a transfer test, unless it was in standby or its LUN is gone.
+ */
 void path_fail_under_io(struct dsm_path *path, enum dsm_path_reason reason,
 			const struct dsm_path_event *event);
 /** Keep the path out of service, unless it is the last one and is due for a retry with I/O. */

@@ -253,7 +253,7 @@ struct round {
 	/* How much later the large read has completed. No queue delays it further. 0: unknown */
 	uint64_t transfer_us, peer_transfer_us;
 	uint64_t fastest_us, slowest_us; /* of the reads on the other paths that are in use */
-	uint64_t slowest_transfer_us;    /* likewise */
+	uint64_t slowest_transfer_us;    /* of the transfers on those paths */
 };
 
 static bool has_high_latency(const struct round *round)

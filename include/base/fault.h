@@ -48,8 +48,11 @@ __attribute__((format(printf, 3, 4))) static inline int fault_set(struct fault *
 }
 
 /**
- * fault_set_cause - like fault_set(), but also record a @cause, which selects a more specific hint
- * for the user than the errno would.
+ * fault_set_cause - record an error code, its cause and a printf-style message in @fault.
+ * @fault: may be NULL if the caller only needs the code
+ * @cause: selects a more specific hint for the user than the errno would
+ *
+ * Returns @code, a negative errno.
  */
 __attribute__((format(printf, 4, 5))) static inline int fault_set_cause(struct fault *fault,
 									int cause, int code,

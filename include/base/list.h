@@ -91,7 +91,7 @@ static inline void list_splice(struct list *head, struct list *from)
 	     &entry->member != (head);                                     \
 	     entry = list_entry(entry->member.next, __typeof__(*entry), member))
 
-/** Like list_for_each(), but the loop body may remove and free the current entry. */
+/** Iterate over the entries of a list. The loop body may remove and free the current entry. */
 #define list_for_each_safe(entry, after, head, member)                          \
 	for (entry = list_entry((head)->next, __typeof__(*entry), member),      \
 	    after = list_entry(entry->member.next, __typeof__(*entry), member); \

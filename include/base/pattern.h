@@ -45,7 +45,12 @@ static inline bool pattern_is_too_complex(const char *expression)
 	return copies > PATTERN_COPIES_MAX;
 }
 
-/** pattern_compile - like regcomp(), but returns REG_ESIZE if @expression is too complex. */
+/**
+ * pattern_compile - compile an extended regular expression, without submatches.
+ *
+ * Returns 0, and the caller frees @out with regfree(). Otherwise returns a REG_* error code, which
+ * is REG_ESIZE if @expression is too complex.
+ */
 static inline int pattern_compile(const char *expression, regex_t *out)
 {
 	return pattern_is_too_complex(expression)

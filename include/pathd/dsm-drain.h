@@ -46,7 +46,7 @@ struct dsm_drain_limits {
 	uint32_t hold_ms; /* the data plane cannot hold writes longer, even if paused; 0: it can */
 	uint32_t unreachable_ms; /* from the last response; extends reinstate_ms, up to login_ms */
 	uint32_t minimum_ms;     /* the minimum wait, from the failure */
-	uint32_t silent_minimum_ms; /* the same from the last response; 0: the portal was not silent */
+	uint32_t silent_minimum_ms; /* minimum wait from the last response; 0: portal not silent */
 };
 
 /* ---- the nexus ---- */
@@ -73,7 +73,7 @@ enum dsm_drain_event_kind {
 struct dsm_drain_event {
 	enum dsm_drain_event_kind kind;
 	uint32_t portal_group;   /* a tag or DSM_DRAIN_GROUP_UNKNOWN */
-	uint32_t expected_group; /* as for dsm_drain_is_failed_group() */
+	uint32_t expected_group; /* of the failed session's portal; used if the drain has none */
 	bool shares_sessions;    /* the portal is the failed one, or shares its sessions */
 	uint32_t duration_ms;
 };

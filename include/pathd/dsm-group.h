@@ -26,8 +26,13 @@ enum dsm_join dsm_group_join(const struct dsm_lun *map, const struct dsm_lun *ca
 			     bool allow_weak_id, struct fault *fault);
 
 /**
- * dsm_group_join_other_array - like dsm_group_join(), for a path to an array other than the map's.
- * The path is a member only if both have the same globally unique designator.
+ * dsm_group_join_other_array - check whether a path to @candidate, on an array other than the
+ * map's, belongs to the map whose LUN is @map.
+ * @fault: written only for DSM_JOIN_REFUSED: -EUCLEAN if the device identifiers are contradictory,
+ *   -EMEDIUMTYPE if block size or product differ, -EFBIG if the capacity differs
+ *
+ * The path is a member only if both have the same globally unique designator. Returns
+ * DSM_JOIN_DUPLICATE_WWID if neither has one, and the LUNs match otherwise.
  */
 enum dsm_join dsm_group_join_other_array(const struct dsm_lun *map, const struct dsm_lun *candidate,
 					 struct fault *fault);

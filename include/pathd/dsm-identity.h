@@ -65,7 +65,7 @@ struct dsm_identity {
 /**
  * dsm_identity_decode - decode the device identifiers of a LUN from its VPD pages.
  * @page_83: the whole VPD page 83h with its header; NULL with length 0 if the LUN has none
- * @page_80: likewise for page 80h
+ * @page_80: the whole VPD page 80h with its header; NULL with length 0 if the LUN has none
  * @vendor, @product: trimmed standard INQUIRY strings, used only for a WWID based on page 80h
  * @out: always completely written
  *
@@ -78,7 +78,7 @@ int dsm_identity_decode(const uint8_t *page_83, size_t page_83_length, const uin
 
 /**
  * dsm_wwid_is_derived - determine whether another program may have derived @wwid from @identity.
- * @vendor, @product: as for dsm_identity_decode()
+ * @vendor, @product: trimmed standard INQUIRY strings
  *
  * Knows the forms of udev's ID_SERIAL and ID_SCSI_SERIAL, as scsi_id and sg3_utils set them.
  */

@@ -188,6 +188,14 @@ struct dsm_scan {
 void dsm_scan_init(struct dsm_scan *scan, const struct dsm_probe_config *config, uint64_t *luns,
 		   uint16_t capacity);
 
-/** Like dsm_probe_handle(). After DSM_PROBE_DONE, ->luns and ->count (possibly 0) are valid. */
+/**
+ * dsm_scan_handle - process one event of a LUN scan and return the next action.
+ * @fault: written only on failure
+ *
+ * Returns an enum dsm_probe_action. After DSM_PROBE_DONE, ->luns and ->count (possibly 0) are
+ * valid. Otherwise returns the negative errno recorded in @fault: -EPROTO for a malformed response,
+ * -ELOOP after too many commands, or the error with which REPORT LUNS has failed, such as -ENODEV,
+ * -EAGAIN, -ENOTCONN or -ETIMEDOUT. Never blocks or allocates.
+ */
 int dsm_scan_handle(struct dsm_scan *scan, const struct dsm_probe_event *event,
 		    struct fault *fault);

@@ -62,7 +62,10 @@ struct dsm_quirks {
  */
 const struct dsm_quirks *dsm_quirks(const struct dsm_identity *identity, const char *vendor);
 
-/** Like dsm_quirks(), but also finds the families that are identified by their product ID. */
+/**
+ * Returns the quirks of the family that the LUN's identifiers, vendor or product ID select, or an
+ * empty entry. Never NULL.
+ */
 const struct dsm_quirks *dsm_lun_quirks(const struct dsm_lun *lun);
 
 /** Returns whether @seconds is the default of fast-io-fail-tmo for at least one family. */

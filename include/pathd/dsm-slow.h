@@ -74,7 +74,7 @@ struct dsm_slow {
 	struct dsm_io_rate rate; /* between the last two samples */
 	uint64_t sampled_ms;     /* 0: never */
 	uint64_t latency_us;     /* mean of its recent test reads; valid from DSM_SLOW_OUTLIER on */
-	uint64_t peer_latency_us; /* likewise, of the peers that they were compared with */
+	uint64_t peer_latency_us; /* mean of its peers' test reads; valid from DSM_SLOW_OUTLIER on */
 	/* Private. */
 	struct dsm_io_totals totals;
 	uint64_t counted_ms; /* start of the period that the next ->rate covers */

@@ -93,7 +93,7 @@ enum dsm_action {
 	DSM_ACTION_RETRY_SAME,  /* retry on the same path */
 	DSM_ACTION_RETRY_OTHER, /* retry on another path; do not fail this one */
 	DSM_ACTION_FAIL_PATH,   /* fail the path until a check succeeds; retry on another */
-	DSM_ACTION_LUN_GONE,    /* like FAIL_PATH, and reread the WWID before reuse */
+	DSM_ACTION_LUN_GONE,    /* fail the path, retry on another; reread the WWID before reuse */
 	DSM_ACTION_PG_REFRESH,  /* ALUA state changed: retry on another path, bounded by time */
 	DSM_ACTION_BUSY,        /* retry on the same path with backoff */
 	DSM_ACTION_CALLER,      /* error from the LUN: return ->error, no failover */

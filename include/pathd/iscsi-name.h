@@ -80,7 +80,10 @@ struct iscsi_address {
  */
 int iscsi_address_parse(const char *text, struct iscsi_address *out, struct fault *fault);
 
-/** Like iscsi_address_parse(), but for a TargetAddress from a target: ignores an invalid tag. */
+/**
+ * Parse a TargetAddress from a target, `host[:port][,tag]`, and ignore an invalid tag. The default
+ * port is 3260. Returns 0, or -EINVAL with the reason in @fault and @out unchanged.
+ */
 int iscsi_address_parse_reported(const char *text, struct iscsi_address *out, struct fault *fault);
 
 /**

@@ -203,6 +203,11 @@ __attribute__((format(printf, 4, 5))) int iscsi_text_write(struct iscsi_text_wri
 							   struct fault *fault, const char *key,
 							   const char *format, ...);
 
-/** iscsi_key_write - like iscsi_text_write(), but format @value according to the key's type. */
+/**
+ * iscsi_key_write - append `key=value` and a NUL, with @value formatted for the key's type.
+ * @key: must not be of the type ISCSI_KEY_TEXT
+ *
+ * Returns 0, or -EMSGSIZE with nothing appended.
+ */
 int iscsi_key_write(struct iscsi_text_writer *writer, const struct iscsi_key *key, uint32_t value,
 		    struct fault *fault);

@@ -32,8 +32,10 @@ struct iscsi_discovery;
 #define ISNS_SERVER_REQUESTS_MAX 65536     /* our limit: server requests per connection */
 
 /**
- * isns_address_parse - like iscsi_address_parse(), but the port defaults to 3205, and a portal
- * group tag is rejected with -EINVAL.
+ * isns_address_parse - parse the `host[:port]` of an iSNS server. The default port is 3205.
+ *
+ * Returns 0, or -EINVAL with the reason in @fault and @out unchanged. A portal group tag is
+ * invalid.
  */
 int isns_address_parse(const char *text, struct iscsi_address *out, struct fault *fault);
 

@@ -54,7 +54,10 @@ static inline bool scsi_pr_type_all_hold(enum scsi_pr_type type)
 /** Return the name used in commands and pathd.conf, or "none"; never NULL. */
 const char *scsi_pr_type_name(enum scsi_pr_type type);
 
-/** PERSISTENT RESERVE IN; @allocation_bytes >= 8. Returns the CDB length, as in scsi-cdb.h. */
+/**
+ * PERSISTENT RESERVE IN; @allocation_bytes >= 8. Fills all 16 bytes of the CDB, and returns its
+ * length.
+ */
 unsigned int scsi_cdb_pr_in(uint8_t cdb[SCSI_CDB_SIZE], enum scsi_pr_in action,
 			    uint16_t allocation_bytes);
 /** PERSISTENT RESERVE OUT with LU scope. RESERVE, RELEASE and both PREEMPTs use @type. */

@@ -48,8 +48,9 @@ bool scsi_sense_decode(const uint8_t *bytes, size_t length, struct scsi_sense *o
 /**
  * scsi_sense_format - format sense data for logs: "6/29/01 power on occurred".
  *
- * Returns the length, like snprintf(). The codes in dsm/scsi/sense-text.c have descriptions; for
- * other codes it prints the three numbers and the name of the sense key.
+ * Returns the length of the whole text, even if it was truncated. The codes in
+ * dsm/scsi/sense-text.c have descriptions; for other codes it prints the three numbers and the name
+ * of the sense key.
  */
 int scsi_sense_format(const struct scsi_sense *sense, char *text, size_t size);
 

@@ -55,7 +55,7 @@ struct scsi_mode {
 };
 /** Decode a MODE SENSE (6) response for any page. Page 08h or 3Fh also provides ->write_cache. */
 int scsi_mode_6_decode(const uint8_t *data, size_t length, struct scsi_mode *out);
-/** Decode a MODE SENSE (10) response, like scsi_mode_6_decode(). */
+/** Decode a MODE SENSE (10) response for any page. Page 08h or 3Fh also provides ->write_cache. */
 int scsi_mode_10_decode(const uint8_t *data, size_t length, struct scsi_mode *out);
 
 /**

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Portals that must be reached through IPsec. As in commands.h, all functions run in the main event
- * loop and never block.
+ * Portals that must be reached through IPsec. All functions run in the main event loop and never
+ * block.
  */
 #pragma once
 
@@ -34,8 +34,8 @@ int manager_ipsec_remove(struct manager *manager, const char *portal, bool force
  * ipsec_apply_config - apply the [ipsec] sections, with effect on all logins that start afterwards.
  * @reload: receives a part for each change or error; NULL at startup
  *
- * Like manager_ipsec_add() without force, it skips a portal that has unencrypted sessions. The setting
- * is stored, so that a lost or invalid file never disables the encryption.
+ * Skips a portal that has unencrypted sessions. The setting is stored, so that a lost or invalid
+ * file never disables the encryption.
  */
 void ipsec_apply_config(struct manager *manager, struct command *reload);
 

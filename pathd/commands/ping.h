@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * Tests whether a portal responds. As in commands.h, this runs in the main event loop and never
- * blocks.
- */
+/* Tests whether a portal responds. This runs in the main event loop and never blocks. */
 #pragma once
 
 #include "commands.h"
@@ -24,8 +21,8 @@ typedef void (*manager_ping_fn)(void *owner, const struct manager_ping_result *r
  * manager_ping - open a discovery session without credentials and disconnect. Nothing is stored.
  * @from: the outgoing interface, by name or address; NULL: use the routing table
  *
- * Returns 0 and calls @done once, later. Otherwise returns -EINVAL, or the error of
- * login_driver_start().
+ * Returns 0 and calls @done once, later. Otherwise returns a negative errno in @fault: -EINVAL for
+ * an invalid argument, or the reason why the login cannot start.
  */
 int manager_ping(struct manager *manager, const char *portal, const char *from,
 		 manager_ping_fn done, void *owner, struct fault *fault);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Required maps are maps that services depend on (`pathctl require`). As in commands.h, all
- * functions run in the main event loop and never block.
+ * Required maps are maps that services depend on (`pathctl require`). All functions run in the main
+ * event loop and never block.
  */
 #pragma once
 

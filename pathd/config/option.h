@@ -74,7 +74,12 @@ extern const char *const option_protective_sections[];
  */
 int option_set(const struct option *option, void *base, const char *value, struct fault *fault);
 
-/** option_check - like option_set(), but store nothing. option_set() may store part of an invalid value. */
+/**
+ * option_check - check @value without storing it, because option_set() may store part of an invalid
+ * value.
+ *
+ * Returns 0, or -EINVAL with "key=value: must be …" in @fault.
+ */
 int option_check(const struct option *option, const char *value, struct fault *fault);
 
 /**

@@ -20,7 +20,7 @@ typedef void (*discovery_done_fn)(void *owner, struct iscsi_discovery *found,
 
 /**
  * discovery_run_start - start a discovery. The target name in @plan must be empty. Returns 0 and
- * *out, or the error of login_driver_start().
+ * *out, or a negative errno in @fault if the login cannot start.
  */
 int discovery_run_start(struct sd_event *event, struct pool *pool, const struct login_plan *plan,
 			discovery_done_fn done, void *owner, struct discovery_run **out,

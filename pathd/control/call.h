@@ -76,7 +76,7 @@ bool call_number(struct call *call, const char *name, int64_t min, int64_t max, 
 
 /** call_reply - finish the call with a reply. Takes ownership of @parameters, which may be NULL. */
 void call_reply(struct call *call, struct json_object *parameters);
-/** Like call_reply(), with the single parameter @name. Takes ownership of @value. */
+/** Finishes the call with a reply whose only parameter is @name. Takes ownership of @value. */
 void call_reply_with(struct call *call, const char *name, struct json_object *value);
 
 /**
@@ -88,8 +88,11 @@ void call_reply_with(struct call *call, const char *name, struct json_object *va
 bool call_continue(struct call *call, struct json_object *parameters);
 
 /**
- * call_continue_text - like call_continue(), but copy and send an already formatted @message.
- * @length includes the NUL.
+ * call_continue_text - send a copy of the formatted @message as one of several replies.
+ * @length: includes the NUL
+ *
+ * Returns false if the client has disconnected or is not reading. The caller must then finish the
+ * call.
  */
 bool call_continue_text(struct call *call, const char *message, size_t length);
 
@@ -116,7 +119,8 @@ void call_slow_subscriber(struct call *call);
 
 /**
  * call_await - return the reply callbacks for a manager command with a single result.
- * @kind, @what: as in call_fault(); must remain valid until the call is finished
+ * @kind, @what: the object type and the name that the user entered, for an error reply; must remain
+ *   valid until the call is finished
  *
  * When the command completes, the callbacks finish the call with the error or with a reply. The
  * reply is empty except for `unchanged`, if nothing changed, and members from call_add_text().
@@ -124,14 +128,20 @@ void call_slow_subscriber(struct call *call);
 struct manager_reply call_await(struct call *call, const char *kind, const char *what);
 
 /**
- * call_await_parts - like call_await(), for a command with one result per object.
+ * call_await_parts - return the reply callbacks for a command with one result per object.
+ * @kind, @what: the object type and the name that the user entered, for an error reply; must remain
+ *   valid until the call is finished
  *
  * The reply has an array of Result objects named @list, and a `fault` member if the command failed.
  */
 struct manager_reply call_await_parts(struct call *call, const char *kind, const char *what,
 				      const char *list);
 
-/** Like call_await_parts(), with `results` and, unless the call has ignore_devices, `devices`. */
+/**
+ * Returns the reply callbacks for a command that can create devices. The reply has one Result per
+ * object in `results` and, unless the call has ignore_devices, the array `devices`.
+ * @kind, @what: name the object in an error reply; must remain valid until the call is finished
+ */
 struct manager_reply call_await_devices(struct call *call, const char *kind, const char *what);
 
 /**
@@ -141,12 +151,16 @@ struct manager_reply call_await_devices(struct call *call, const char *kind, con
  */
 void call_add_text(struct call *call, const char *name, const char *text);
 
-/** Like call_add_text(), for a number. */
+/** Adds a number to the reply of an awaited command. @name: a static string */
 void call_add_number(struct call *call, const char *name, uint64_t number);
 
 /** call_changed - return true if the command changed anything. For use in a @then callback. */
 bool call_changed(const struct call *call);
 
-/** call_await_then - like call_await(), but on success call @then, which must finish the call. */
+/**
+ * call_await_then - return reply callbacks that finish the call if the command fails, and otherwise
+ * call @then, which must finish it.
+ * @kind, @what: name the object in an error reply; must remain valid until the call is finished
+ */
 struct manager_reply call_await_then(struct call *call, const char *kind, const char *what,
 				     void (*then)(struct call *call));

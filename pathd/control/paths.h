@@ -26,10 +26,11 @@ struct path_selection {
 
 /**
  * paths_for_setting - find the paths of @map that a path setting names.
- * @name: an interface, a portal, or as for path_by_name()
+ * @name: an interface, a portal, SESSION:LUN, PORTAL/LUN or a path ID
  *
  * Settings are stored by target and portal, so this selects one path for each of these pairs.
- * Returns 0, an error of path_by_name(), or -EINVAL if another interface reaches the same portal.
+ * Returns 0, -ENOENT if no path matches, or -EINVAL if the name is ambiguous or another interface
+ * reaches the same portal.
  */
 int paths_for_setting(struct manager *manager, const char *map, const char *name,
 		      struct path_selection *out, struct fault *fault);

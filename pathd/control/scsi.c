@@ -68,7 +68,10 @@ static bool read_bytes(struct call *call, const char *name, uint8_t *bytes, size
 	return true;
 }
 
-/* Read which LUN to address: a map, or a session and a LUN. Returns false like read_bytes(). */
+/*
+ * Read which LUN to address: a map, or a session and a LUN. Returns false if the parameters are
+ * invalid, after finishing the call.
+ */
 static bool read_lun(struct call *call, struct manager_scsi_command *command)
 {
 	int64_t session = -1, lun = -1;

@@ -32,7 +32,10 @@ enum command_maps {
  */
 void command_await_maps(struct command *command, enum command_maps how);
 
-/** Like command_await_maps(), for one map. It is given by ID because its name may change. */
+/**
+ * Delays the reply until one map can be opened, or until the data plane's map_ready_ms has expired.
+ * The map is given by ID because its name may change.
+ */
 void command_await_map(struct command *command, uint32_t map_id);
 
 /**
@@ -61,7 +64,10 @@ void command_release(struct command *command);
 void command_part(struct command *command, const char *object, const char *detail,
 		  const struct fault *fault);
 
-/** Like command_part(), for the map with the name @map among objects of other kinds. */
+/**
+ * Reports the result for the map with the name @map, among objects of other kinds. @detail and
+ * @fault may be NULL. The first error becomes the result of the command.
+ */
 void command_part_map(struct command *command, const char *map, const char *detail,
 		      const struct fault *fault);
 
@@ -78,14 +84,17 @@ void command_part_unreachable(struct command *command, const char *object,
  */
 void command_set_fallback(struct command *command, void *fallback);
 
-/** Like command_part(), with a session ID. */
+/**
+ * Reports the result for the session @session_id. @detail and @fault may be NULL. The first error
+ * becomes the result of the command.
+ */
 void command_part_session(struct command *command, const char *object, const char *detail,
 			  uint32_t session_id, const struct fault *fault);
 
-/** Like command_part_session(), for a session that needed no change. */
+/** Reports success for a session that needed no change. */
 void command_part_session_unchanged(struct command *command, const char *object, const char *detail,
 				    uint32_t session_id);
-/** Like command_part_session(), for a session that uses new settings only from its next login. */
+/** Reports success for a session that uses new settings only from its next login. */
 void command_part_session_deferred(struct command *command, const char *object, const char *detail,
 				   uint32_t session_id);
 /** Reports that an object other than a session needed no change. */
@@ -95,8 +104,9 @@ void command_part_unchanged(struct command *command, const char *object, const c
 void command_discard(struct command *command);
 
 /**
- * Like command_discard(), if other code already holds references: cancels the reply and drops the
- * caller's reference. The started operations continue. @command must not be NULL.
+ * Cancels the reply and drops the caller's reference. Use it when the command function returns an
+ * error, but other code already holds references. The started operations continue. @command must
+ * not be NULL.
  */
 void command_cancel_reply(struct command *command);
 
@@ -105,7 +115,7 @@ void command_fail(struct command *command, const struct fault *fault);
 
 /** Adds @command to @waiting, a list of commands that wait for one operation, and holds it. */
 void command_join(struct list *waiting, struct command *command);
-/** These functions apply their command_*() counterpart to every command in @waiting. */
+/** These functions report a part or a failure to every command in @waiting. */
 void commands_part(struct list *waiting, const char *object, const char *detail,
 		   const struct fault *fault);
 void commands_part_session(struct list *waiting, const char *object, const char *detail,

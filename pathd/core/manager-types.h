@@ -24,16 +24,17 @@ struct store;
 struct system_maps;
 
 /**
- * Queries the cluster software for the cluster ID and node ID, like corosync_read_ids(). May block.
+ * Queries the cluster software for the cluster ID and node ID. Returns 0, or a negative errno in
+ * @fault; -EAGAIN means that the caller should retry later. May block.
  */
 typedef int (*manager_ids_fn)(uint64_t *cluster_id, uint16_t *node_id, struct fault *fault);
 
 #define MANAGER_CONFLICTS_MAX 2
 
 /**
- * Checks for other programs that manage disks on this host, like conflict_check_services(). The
- * entry of each program that interferes with the maps gets -EBUSY and one sentence with the problem
- * and the fix. The other entries have code 0. May block.
+ * Checks for other programs that manage disks on this host. The entry of each program that
+ * interferes with the maps gets -EBUSY and one sentence with the problem and the fix. The other
+ * entries have code 0. May block.
  */
 typedef void (*manager_conflicts_fn)(bool coexist_with_multipathd,
 				     struct fault discovered[MANAGER_CONFLICTS_MAX]);
@@ -60,7 +61,9 @@ struct manager_setup {
 	bool early;
 	bool after_early;                /* this daemon has taken over from that instance */
 	manager_ids_fn read_cluster_ids; /* used with ids-from=corosync */
-	/* like corosync_read_nodes(); may be NULL */
+	/*
+	 * Adds the cluster software's node IDs to @out, and their @names. May block; may be NULL.
+	 */
 	void (*read_cluster_nodes)(struct dsm_node_list *out, char *names);
 	manager_conflicts_fn check_conflicts; /* NULL: no conflict check */
 };

@@ -20,7 +20,10 @@ struct store;
  */
 int early_configure(struct config *config, struct fault *fault);
 
-/** early_open_store - like store_open(), but yields the same ISIDs at every boot. */
+/**
+ * early_open_store - open or create the state database of the early-boot instance, which yields the
+ * same ISIDs at every boot. Returns 0 and sets *out, or a negative errno in @fault.
+ */
 int early_open_store(const char *state_dir, struct store **out, struct fault *fault);
 
 /** early_has_state - return whether an early-boot instance has left state to be taken over. */

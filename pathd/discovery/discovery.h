@@ -242,7 +242,7 @@ void target_free_if_unused(struct target *target);
 bool target_purge(struct manager *manager, const char *name);
 /** Returns the entry of @portal, or NULL. */
 struct target_portal_set *target_find_portal_set(const struct target *target, const char *portal);
-/** Like target_find_portal_set(), but adds a missing entry, which moves the others in memory. */
+/** Returns the entry of @portal. Adds a missing entry, which moves the others in memory. */
 struct target_portal_set *target_get_portal_set(struct target *target, const char *portal);
 void target_free(struct target *target);
 struct target_instance *target_instance_get(struct target *target, struct portal *portal);

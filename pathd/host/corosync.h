@@ -33,7 +33,7 @@ int corosync_ids(const struct corosync_values *values, uint64_t *cluster_id, uin
  * corosync_read_ids - query the local corosync for both IDs. Blocks, so run it in the pool.
  *
  * Returns 0; -EAGAIN if corosync does not respond (retry later); -EOPNOTSUPP if pathd was built
- * without libcmap; or an error of corosync_ids().
+ * without libcmap; -ERANGE if the node ID is out of range; or -ENODATA if a value is missing.
  */
 int corosync_read_ids(uint64_t *cluster_id, uint16_t *node_id, struct fault *fault);
 

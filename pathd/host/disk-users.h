@@ -70,5 +70,8 @@ bool disk_is_path(const char *dir);
  */
 bool disk_node_is_exclusive(const char *root, const char *name);
 
-/** disk_is_exclusive - like disk_node_is_exclusive(), but false for a disk that is not running. */
+/**
+ * disk_is_exclusive - test with O_EXCL whether the disk with the sysfs directory @dir is opened
+ * exclusively. Returns false for a disk that is not running. May block on the disk.
+ */
 bool disk_is_exclusive(const char *root, const char *dir);

@@ -11,7 +11,10 @@ struct pool;
 
 #define GROUP_NAME_MAX 64
 
-/** Callback for a late result. @code is as for group_find(); @name is the requested name. */
+/**
+ * Callback for a late result. @code is 0, -ENOENT if the group does not exist, or the name
+ * service's error. @name is the requested name.
+ */
 typedef void (*group_found_fn)(void *owner, const char *name, int code, uint32_t gid);
 
 /**

@@ -47,7 +47,8 @@ bool interface_find_mac(const char *root, const char *mac, char name[IF_NAMESIZE
 /**
  * interface_bind - bind a new socket to interface @from, overriding the routing table.
  *
- * Returns 0, or in @fault an error of interface_find(), or -EPERM: before Linux 5.7,
+ * Returns 0, or in @fault -ENODEV if the interface does not exist, -ENOTUNIQ if it is a member of a
+ * bond or bridge, or the error of a socket call. That can be -EPERM: before Linux 5.7,
  * SO_BINDTODEVICE requires CAP_NET_RAW.
  */
 int interface_bind(int fd, const char *from, struct fault *fault);
@@ -67,19 +68,22 @@ int interface_bound(int fd);
 /** interface_same - return whether @a and @b currently refer to the same interface. */
 bool interface_same(const char *a, const char *b);
 
-/** interface_same_or_unset - like interface_same(), but "" (no interface) matches only "". */
+/**
+ * interface_same_or_unset - return whether @a and @b currently refer to the same interface. "" (no
+ * interface) matches only "".
+ */
 bool interface_same_or_unset(const char *a, const char *b);
 
 /** interface_to - get the interface through which the kernel routes to @to; "" if no route. */
 void interface_to(const union resolve_address *to, char name[IF_NAMESIZE]);
 
-/** interface_index_to - like interface_to(), but return the index of the interface, or 0. */
+/** interface_index_to - return the index of the interface that routes to @to; 0 if no route. */
 unsigned int interface_index_to(const union resolve_address *to);
 
 /** interface_of - get the outgoing interface of a connected socket; "" if unknown. */
 void interface_of(int fd, char name[IF_NAMESIZE]);
 
-/** interface_index_of - like interface_of(), but return the index of the interface, or 0. */
+/** interface_index_of - return the index of a connected socket's outgoing interface, or 0. */
 unsigned int interface_index_of(int fd);
 
 /** interface_open_routes - open the routing table for interface_next(). Returns NULL on error. */

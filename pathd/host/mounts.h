@@ -30,7 +30,10 @@ struct mounts {
  * @root: "" or an alternative root directory
  */
 struct mounts mounts_open(const char *root);
-/** mounts_open_host - like mounts_open(), but read the table of PID 1, which no sandbox changes. */
+/**
+ * mounts_open_host - start reading the mount table of PID 1, which no sandbox changes. Reads the
+ * table of this process if that file cannot be opened.
+ */
 struct mounts mounts_open_host(void);
 void mounts_close(struct mounts *mounts); /* also usable with cleanup() */
 

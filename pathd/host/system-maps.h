@@ -26,7 +26,10 @@ struct system_maps {
  */
 void system_maps_add(const char *root, const char *dir, struct system_maps *maps);
 
-/** system_maps_add_swap - like system_maps_add(), for the maps that hold swap space. */
+/**
+ * system_maps_add_swap - add the maps that hold swap partitions or swap files. Blocks.
+ * @root: "" or an alternative root directory
+ */
 void system_maps_add_swap(const char *root, struct system_maps *maps);
 
 /** system_maps_have - return whether @wwid is in @maps. NULL is treated as an empty set. */

@@ -15,7 +15,10 @@ enum dsm_drain_rule path_drain_rule(const struct path *path);
 /** Returns whether the unacknowledged writes of @path wait for a timer even if a barrier succeeds. */
 bool path_has_slow_drain(const struct path *path);
 
-/** Like path_barrier_method(), for a path of @map that is not known. */
+/**
+ * Returns the command that drains the writes of a path of @map that is not known;
+ * DSM_BARRIER_UNKNOWN if the map's LUN has not been identified.
+ */
 enum dsm_barrier_method map_barrier_method(const struct map *map);
-/** Like path_drain_rule(), for a path of @map that is not known. */
+/** Returns what releases the unacknowledged writes of a path of @map that is not known. */
 enum dsm_drain_rule map_drain_rule(const struct map *map);

@@ -4,7 +4,10 @@
 
 #include "maps.h"
 
-/** Returns a user of the map, which need not be adopted yet; see plane_host_ops.map_user(). */
+/**
+ * Returns the result of the last search for a user of the map, and starts another search. The map
+ * need not be adopted yet.
+ */
 struct plane_map_user map_find_user(const struct manager *manager, const struct map_record *record);
 /** Has the kernel data plane count the map's users again. */
 void map_refresh_users(struct map *map);

@@ -14,6 +14,6 @@ struct manager_monitors {
 void history_open(struct manager *manager);
 /** Notices the start of a stall, which has no event, and its end. Call before stall_on_report(). */
 void history_on_io_report(const struct map *map, const struct plane_io_report *report);
-/** Likewise for a plain disk. Call before stall_on_disk_report(). */
+/** Notices the start and the end of a plain disk's stall. Call before stall_on_disk_report(). */
 void history_on_disk_report(const struct path *path, const struct plane_io_report *report);
 void history_close(struct manager *manager);

@@ -11,7 +11,7 @@ const char *problem_io_name(enum problem_io io);
 
 /** Returns a new Problem. */
 struct json_object *problem_describe(const struct problem *problem);
-/** Like problem_describe(), but without the start time and the effects. */
+/** Returns a new Problem, without the start time and the effects. */
 struct json_object *problem_describe_diagnosis(const struct problem *problem);
 
 /**

@@ -43,9 +43,11 @@ struct problem_effect map_effect(const struct map *map);
 bool map_stall_is_explained(const struct map *map);
 
 /* problems-disks.c */
-/** Like problem_report_of(), but with a hint that applies to a plain disk. */
+/**
+ * Returns a report for the plain disk @disk, with @cause and a hint that applies to such a disk.
+ */
 struct problem_report disk_problem_report(const char *disk, enum cause cause);
-/** Like map_problems_add(), for the plain disks. */
+/** Adds each plain disk that is not ok to the problem of its session, or to a separate problem. */
 void disk_problems_add(struct manager *manager, struct problem_list *list,
 		       const struct session_findings *findings);
 

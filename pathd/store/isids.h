@@ -57,7 +57,8 @@ bool isids_renumber(struct isids *isids, const struct store_session_number *give
 
 /**
  * isids_adopt - record the ISID of a session that already exists in the kernel.
- * @is_new: as for isids_choose()
+ * @is_new: set to true if the ISID is not on disk yet. The caller must then put it in store_isids,
+ *   and call isids_stored() when that completes.
  *
  * Returns 0, or -EEXIST if the slot has another ISID or the ISID belongs to another slot.
  */

@@ -42,7 +42,7 @@ void sql_put_secret(struct sql *sql, const struct secret_sealed *secret);
 void sql_put_tag(struct sql *sql, const struct iscsi_address *address); /* tag or NULL */
 void sql_put_options(struct sql *sql, const struct store_options *options);
 
-/** sql_run - execute the statement. Returns 0 or a negative errno, like sql_fault(). */
+/** sql_run - execute the statement. Returns 0, or a negative errno in @fault. */
 int sql_run(struct sql *sql, struct fault *fault);
 
 /*

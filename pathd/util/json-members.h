@@ -32,7 +32,10 @@ struct json_object *object_new_like(struct json_object *parent);
  */
 void put_text(struct json_object *object, const char *name, const char *text);
 
-/** put_text_if - like put_text(), but add nothing for NULL or "". */
+/**
+ * put_text_if - add a string member, unless @text is NULL or "". Invalid UTF-8 and control
+ * characters are replaced by '?'.
+ */
 void put_text_if(struct json_object *object, const char *name, const char *text);
 
 /** put_enum - add a keyword as a Varlink enum value: `-` becomes `_`. At most 31 bytes. */

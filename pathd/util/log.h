@@ -43,7 +43,9 @@ struct log_field {
 	const char *value; /* NULL: omit the field */
 };
 
-/** log_fields - like log_line(), but attach searchable @fields when logging to the journal. */
+/**
+ * log_fields - log one line, with searchable @fields if the log is the journal. Preserves errno.
+ */
 void log_fields(enum log_level level, const struct log_field *fields, size_t count,
 		const char *text);
 

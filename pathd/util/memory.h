@@ -49,7 +49,7 @@ static inline void *memory_new(size_t bytes)
 }
 
 /**
- * memory_resize - like reallocarray(), return an array of @count elements of @bytes each.
+ * memory_resize - resize an array to @count elements of @bytes each.
  * @memory: the previous array, which becomes invalid, or NULL
  *
  * Added elements are not initialized. A @count of 0 does not free the array. Do not use this
@@ -62,7 +62,7 @@ static inline void *memory_resize(void *memory, size_t count, size_t bytes)
 	return memory_check(SHORTAGE_RETRY(NULL, realloc(memory, total)));
 }
 
-/** text_copy - like strdup(). @text must not be NULL. */
+/** text_copy - return a copy of @text, which the caller frees. @text must not be NULL. */
 static inline char *text_copy(const char *text)
 {
 	return strcpy(memory_new(strlen(text) + 1), text);

@@ -78,8 +78,8 @@ int pool_new(struct sd_event *event, unsigned int threads, unsigned int flags, s
 void pool_submit(struct pool *pool, struct pool_job *job);
 
 /**
- * Like pool_submit(), but the job does not start before @at_ms (CLOCK_MONOTONIC). The start does
- * not depend on the main loop.
+ * Queue a job that does not start before @at_ms (CLOCK_MONOTONIC). The start does not depend on the
+ * main loop. Never blocks and cannot fail. Main loop thread only.
  */
 void pool_submit_at(struct pool *pool, struct pool_job *job, uint64_t at_ms);
 

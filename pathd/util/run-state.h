@@ -41,7 +41,9 @@ const char *run_state_get(struct run_state *state, struct run_key key);
 void run_state_set(struct run_state *state, struct run_key key, const char *value);
 /** Deletes the notes whose keys begin with @prefix. */
 void run_state_clear(struct run_state *state, struct run_key prefix);
-/** Like run_state_clear(), but keeps the notes that this daemon has read or set. */
+/**
+ * Deletes the notes whose keys begin with @prefix, except those that this daemon has read or set.
+ */
 void run_state_clear_unused(struct run_state *state, struct run_key prefix);
 /** Calls @visit with the rest of each key that begins with @prefix. It must change no note. */
 void run_state_visit(struct run_state *state, struct run_key prefix,

@@ -78,7 +78,10 @@ unsigned int shortage_failures(void);
  */
 bool shortage_retry(bool is_first);
 
-/** Like TEMP_FAILURE_RETRY(), for a @call that returns @failure and then has had no effect. */
+/**
+ * Evaluates @call, and repeats it while it returns @failure and shortage_retry() returns true.
+ * Yields the last result. A call that has failed must have had no effect.
+ */
 #define SHORTAGE_RETRY(failure, call)                                                \
 	({                                                                           \
 		__typeof__(call) result_;                                            \

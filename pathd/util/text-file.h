@@ -38,7 +38,13 @@ static inline int text_file_read(int at, const char *path, char *out, size_t siz
 	return length < 0 ? -errno : (int)length;
 }
 
-/** text_file_line - like text_file_read(), but only the first line, without the newline. */
+/**
+ * text_file_line - read the first line of a file, without the newline, truncating it if necessary.
+ * @at: the directory descriptor that @path is relative to, or AT_FDCWD
+ * @out: set to "" if the file cannot be read
+ *
+ * Returns the length, or a negative errno. May block briefly.
+ */
 static inline int text_file_line(int at, const char *path, char *out, size_t size)
 {
 	const int length = text_file_read(at, path, out, size);

@@ -52,8 +52,8 @@ static inline uint64_t wall_clock_us(void)
  * timer_new - create a stopped timer, to be freed with sd_event_source_disable_unref(). The source
  * file and @handler name it in sd-event's messages and in a core dump.
  *
- * Waits for memory like memory_new(). Returns NULL and sets errno if the event loop has finished, or
- * if its first timer gets no descriptor. The functions below do nothing for NULL.
+ * Waits if memory is short. Returns NULL and sets errno if the event loop has finished, or if its
+ * first timer gets no descriptor. The functions below do nothing for NULL.
  */
 #define timer_new(event, handler, owner) \
 	timer_new_named(__FILE__ ":" #handler, event, handler, owner)
@@ -92,8 +92,8 @@ static inline void timer_set(sd_event_source *timer, uint64_t at_ms)
 }
 
 /**
- * timer_set_with_slack - like timer_set(), but allow the timer to fire up to @slack_ms late, so
- * that several timers can share one wake-up.
+ * timer_set_with_slack - fire once at @at_ms or up to @slack_ms late, so that several timers can
+ * share one wake-up.
  */
 static inline void timer_set_with_slack(sd_event_source *timer, uint64_t at_ms, uint32_t slack_ms)
 {
@@ -103,8 +103,8 @@ static inline void timer_set_with_slack(sd_event_source *timer, uint64_t at_ms, 
 }
 
 /**
- * timer_set_earlier - like timer_set(), unless the timer is already set to fire earlier. This lets
- * several users share one timer.
+ * timer_set_earlier - fire once at @at_ms, unless the timer is already set to fire earlier. This
+ * lets several users share one timer.
  */
 static inline void timer_set_earlier(sd_event_source *timer, uint64_t at_ms)
 {

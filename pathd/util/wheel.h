@@ -75,7 +75,7 @@ static inline bool wheel_timer_is_set(const struct wheel_timer *timer)
 	return !list_empty(&timer->node);
 }
 
-/** wheel_set_earlier - like wheel_set(), unless @timer is already set to run no later. */
+/** wheel_set_earlier - run @timer at @at_ms, unless it is already set to run no later. */
 static inline void wheel_set_earlier(struct wheel *wheel, struct wheel_timer *timer, uint64_t at_ms)
 {
 	if (!wheel_timer_is_set(timer) || at_ms < timer->at_ms)

@@ -21,7 +21,7 @@ enum manager_map_state unadopted_map_state(const struct map *map);
 bool map_record_is_shown(const struct manager *manager, const struct map_record *record);
 /**
  * Calls @visit for each map that users see. The object is valid only during the call.
- * @name: selects one map, as in map_find(); NULL: all
+ * @name: the name, alias, WWID or device of one map; NULL: all
  *
  * Returns the number of calls. Never blocks.
  */

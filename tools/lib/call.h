@@ -44,7 +44,8 @@ void pathd_call_start(struct pathd_call *call, const char *socket, const char *m
 bool pathd_call_wait(struct pathd_call *call, int timeout_ms);
 
 /**
- * pathd_call_finish - like pathd_call_wait(), but a timeout fails the call. Returns call->fault.code.
+ * pathd_call_finish - wait for the reply or an error, unless the call already has one. A timeout
+ * fails the call. Returns 0, or the negative errno in call->fault.
  * @timeout_ms: -1 waits indefinitely
  */
 int pathd_call_finish(struct pathd_call *call, int timeout_ms);

@@ -14,7 +14,7 @@ void map_print_tree(const struct screen *screen, struct json_object *reply);
 /** map_print_settings - print the name and the settings that commands can change, from a GetMap reply. */
 void map_print_settings(const struct screen *screen, struct json_object *reply);
 
-/** map_print_policy - like map_print_settings(), followed by the path groups. */
+/** map_print_policy - print the name, the settings and the path groups from a GetMap reply. */
 void map_print_policy(const struct screen *screen, struct json_object *reply);
 
 /** map_show_result - pass the GetMap reply for a changed map to @print, unless --json was given. */

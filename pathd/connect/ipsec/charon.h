@@ -40,7 +40,8 @@ int charon_negotiate(struct sd_event *event, const union resolve_address *source
  * charon_unload - terminate and unload the connections from @sources to @portal, and unload the
  * pre-shared key.
  *
- * Returns as charon_negotiate(), or CHARON_ABSENT, in which case @done is not called.
+ * Returns 0 and *out, and calls @done later. Otherwise returns CHARON_ABSENT or a negative errno in
+ * @fault, and does not call @done.
  */
 int charon_unload(struct sd_event *event, const struct xfrm_sources *sources,
 		  const union resolve_address *portal, charon_done_fn done, void *owner,

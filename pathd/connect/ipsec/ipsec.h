@@ -105,8 +105,8 @@ void ipsec_portal_free(struct ipsec_portal *portal);
 struct ipsec_portal *ipsec_find(struct manager *manager, const union resolve_address *address);
 
 /**
- * ipsec_find_named - like ipsec_find(), but a host name matches through any of its cached
- * addresses.
+ * ipsec_find_named - return the IPsec portal at @address and its port, or NULL. A host name matches
+ * through any of its cached addresses.
  */
 struct ipsec_portal *ipsec_find_named(struct manager *manager, const struct iscsi_address *address);
 

@@ -133,7 +133,7 @@ enum dsm_health_verdict path_decide_health(struct path *path, enum dsm_health_ev
 
 /** Updates the map's conditions, and emits the event after a stall. */
 void stall_on_report(struct map *map, const struct plane_io_report *report);
-/** Does the same for the plain disk of @path. */
+/** Updates the conditions of the plain disk of @path, and emits the event after a stall. */
 void stall_on_disk_report(struct path *path, const struct plane_io_report *report);
 /** Records that the no-path timeout has failed the waiting requests. */
 void stall_on_expired(struct map *map);

@@ -192,7 +192,7 @@ static void move_behind(struct map *map, uint32_t last)
 			path->group = last + 1;
 }
 
-/* Like move_behind(), but each path keeps a separate group, and leaves no empty group. */
+/* Moves each avoided path to a separate group behind @last, and leaves no empty group. */
 static void move_each_behind(struct map *map, uint32_t last)
 {
 	struct path *path, *other;

@@ -138,7 +138,10 @@ struct lun_removal {
  * lun_removal_check - check whether lun_removal_start() would delete a disk that is used outside
  * @map.
  *
- * @since_ms and the return value are those of plane_host_ops.check_disks.
+ * @since_ms: event loop time, not 0; older results are ignored
+ *
+ * Returns 0, or in @fault -EBUSY with the name of the user, or -EAGAIN if the result is not known
+ * yet. Both errors start a new check, so call again.
  */
 int lun_removal_check(struct manager *manager, const struct lun_locations *locations,
 		      const struct map *map, uint64_t since_ms, struct fault *fault);
@@ -276,8 +279,8 @@ bool lun_disk_must_stay(struct path *path);
 /** Reports the plain disks whose LUNs vanished before pathd started. @luns: the result of a scan */
 void luns_report_unlisted(struct nexus *nexus, const uint64_t *luns, size_t count);
 /**
- * Like luns_delete_unwanted(), for manual scan mode. There a new disk means an attach, so this runs
- * only once, when an adopted session first finishes probing.
+ * Deletes unused disks of detached LUNs in manual scan mode. There a new disk means an attach, so
+ * this runs only once, when an adopted session first finishes probing.
  */
 void luns_delete_leftover(struct nexus *nexus);
 /** Deletes a disk that was created only for a pass-through query. @lun: NULL for all LUNs */
@@ -306,11 +309,11 @@ void luns_probe_attached(struct nexus *nexus);
 void path_on_scan(struct nexus *nexus, const uint64_t *luns, size_t count);
 /** Schedules a LUN scan in @pause_ms, unless one is scheduled earlier. */
 void nexus_scan_later(struct nexus *nexus, uint32_t pause_ms);
-/** Likewise after scan-interval, if that is set. */
+/** Schedules the next periodic scan of an iSCSI session, or cancels it if scan-interval is 0. */
 void nexus_schedule_periodic_scan(struct nexus *nexus);
 /** Scans for LUNs now, or after the running scan. */
 void task_scan(struct nexus *nexus);
-/** Likewise for a hint from the target, unless failed scans are waiting for their retry. */
+/** Scans for LUNs after a hint from the target. After failed scans, it waits for their retry. */
 void nexus_scan_if_due(struct nexus *nexus);
 /**
  * Polls one LUN for a REPORTED LUNS DATA HAS CHANGED unit attention. Call this before each REPORT

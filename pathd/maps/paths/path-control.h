@@ -28,5 +28,11 @@ int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fau
 int manager_paths_fail(struct manager *manager, const bool *sessions, bool force,
 		       struct fault *fault);
 
-/** Like manager_path_reinstate(). @sessions and the result are those of manager_paths_fail(). */
+/**
+ * manager_paths_reinstate - undo the disabling or the marginal state of the paths of some sessions.
+ * Each path is probed before it is used.
+ * @sessions: PLANE_SESSIONS_MAX flags, indexed by session ID
+ *
+ * Returns the number of paths that it has reinstated, or -ENOENT if a session does not exist.
+ */
 int manager_paths_reinstate(struct manager *manager, const bool *sessions, struct fault *fault);

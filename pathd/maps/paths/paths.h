@@ -38,8 +38,8 @@ bool map_record_is_awaited(const struct manager *manager, const struct map_recor
  */
 void map_fill_loss(const struct map *map, struct manager_session_loss *loss);
 /**
- * Like map_fill_loss(), for a map that does not exist. Reports no sessions if they are not the
- * cause.
+ * Fills @loss with the sessions that are down and may present the LUN of a map that does not exist.
+ * Reports no sessions if they are not the cause.
  */
 void map_record_fill_loss(const struct manager *manager, const struct map_record *record,
 			  struct manager_session_loss *loss);

@@ -84,7 +84,7 @@ struct task {
 	void *owner;         /* for all other tasks: the object that uses the result */
 	uint32_t number;     /* nexus->number when the task was created */
 	uint64_t revalidation_seq; /* for a probe or a check: nexus->revalidation_seq before the WWID was read */
-	uint64_t wwid_check_seq; /* likewise, manager->maps->wwid_check_seq */
+	uint64_t wwid_check_seq; /* manager->maps->wwid_check_seq before the WWID was read */
 	sd_event_source *timer;  /* created on first use */
 	struct dsm_attempts attempts;
 	/*
@@ -116,7 +116,7 @@ void task_execute(struct task *task, uint64_t lun, const uint8_t *cdb, uint8_t c
 		  uint32_t data_length, uint32_t timeout_ms);
 /** Returns the timeout for the commands of checks, scans and other periodic tasks. */
 uint32_t task_timeout_ms(const struct task *task);
-/** Like task_execute(), for the command that is already in task->command. */
+/** Sends the command that is already in task->command. task_ops.step receives the result. */
 void task_execute_command(struct task *task);
 /** Copies @from to task->command. The task's buffer must have SCSI_PR_IN_MAX bytes of data. */
 void task_fill_reservation(struct task *task, uint64_t lun,
@@ -130,7 +130,7 @@ enum test_read {
 	TEST_READ_BLOCK,    /* one block */
 	TEST_READ_LARGE,    /* DSM_SLOW_LARGE_BYTES, or the largest transfer of the path's map */
 	TEST_READ_LOGIN,    /* TRANSFER_BYTES, preceded by as much data in NOP-Outs if possible */
-	TEST_READ_RECOVERY, /* likewise, but through the kernel's block device, like the map's I/O */
+	TEST_READ_RECOVERY, /* the login test, but through the kernel's block device */
 };
 
 /**

@@ -12,7 +12,10 @@ void map_names_load(struct manager *manager, const struct store_image *image);
 /** Sets the name of a new record. */
 void map_name_choose(const struct path *path, struct map_record *record,
 		     const struct config_map *config);
-/** Like plane_name_is_valid(), but also accepts the punctuation that libdevmapper puts in a name. */
+/**
+ * Returns whether an existing map may keep @name. It must not be empty or start with a dot, and may
+ * contain letters, digits and the punctuation that libdevmapper puts in a name.
+ */
 bool map_name_can_be_kept(const char *name);
 /**
  * Gets the name of the record's pre-existing map, which configuration files may refer to. Returns

@@ -17,7 +17,12 @@
  */
 void adm_call_begin(struct pathd_call *call, const char *method, struct json_object *parameters);
 
-/** adm_call_end - like pathd_call_finish(), but convert an error reply with adm_fault_read(). */
+/**
+ * adm_call_end - wait for the reply, and convert an error reply with adm_fault_read().
+ * @timeout_ms: a timeout fails the call; -1 waits indefinitely
+ *
+ * Returns 0, or the negative errno in call->fault.
+ */
 int adm_call_end(struct pathd_call *call, int timeout_ms);
 
 /**

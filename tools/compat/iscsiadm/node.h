@@ -32,7 +32,13 @@ struct adm_node_spec {
 int adm_node_fill(const struct adm *adm, const struct adm_node_spec *spec, struct record **out,
 		  struct fault *fault);
 
-/** adm_node_create - like adm_node_fill(), but also save the record, replacing an existing one. */
+/**
+ * adm_node_create - create a node record with the defaults from iscsid.conf, and save it. It
+ * replaces an existing record.
+ *
+ * Returns 0 and sets *out, or -ENOENT (no such iface), -EINVAL, -ENOMEM, or the error from reading
+ * or writing a file.
+ */
 int adm_node_create(const struct adm *adm, const struct adm_node_spec *spec, struct record **out,
 		    struct fault *fault);
 
@@ -51,7 +57,10 @@ bool adm_nodes_are_used(const struct adm_sessions *sessions, const struct record
  */
 enum adm_status adm_nodes_delete(const struct adm *adm, const struct record_list *nodes);
 
-/** adm_nodes_delete_unused - like adm_nodes_delete(), but silently skip nodes with a session. */
+/**
+ * adm_nodes_delete_unused - delete the records and their persistent logins, except for nodes with a
+ * session. Reports no errors.
+ */
 void adm_nodes_delete_unused(const struct adm *adm, const struct record_list *nodes);
 
 /**

@@ -39,7 +39,8 @@ struct adm_sessions {
 int adm_sessions_read(struct adm_sessions *out, struct fault *fault);
 
 /**
- * adm_sessions_read_for_logout - like adm_sessions_read(), but list all that a logout must end.
+ * adm_sessions_read_for_logout - list the sessions that a logout must end. Returns 0, or a negative
+ * errno in @fault.
  *
  * The engine's sessions end with the daemon, and the next one restores them. With
  * pathd.engine_logins, this call therefore includes sessions that are still logging in, and fails

@@ -19,7 +19,11 @@ const char *adm_sysfs(void);
 const char *adm_sysfs_read(char text[ADM_SYSFS_TEXT_SIZE], const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
-/** adm_sysfs_session - read an attribute of the session @sid, like adm_sysfs_read(). */
+/**
+ * adm_sysfs_session - read the first line of the attribute @name of the session @sid.
+ *
+ * Returns @text, which is empty if the attribute is missing or has no value.
+ */
 const char *adm_sysfs_session(char text[ADM_SYSFS_TEXT_SIZE], int64_t sid, const char *name);
 
 /**

@@ -38,7 +38,10 @@ enum action_force { FORCE_NEVER, FORCE_UNLESS_STRICT, FORCE_ALWAYS };
 int action_add_path(const char *socket, const struct multipath_view *view, const char *disk,
 		    enum action_force force, struct fault *fault);
 
-/** action_add_map - like action_add_path(), for a map name, a WWID or a disk. */
+/**
+ * action_add_map - create the map for a map name, a WWID or a disk, unless its LUN should remain a
+ * plain disk. Returns 0, also if the map exists, or a negative errno in @fault.
+ */
 int action_add_map(const char *socket, const struct multipath_view *view, const char *name,
 		   enum action_force force, struct fault *fault);
 

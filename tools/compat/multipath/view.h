@@ -48,8 +48,10 @@ struct multipath_view {
 int multipath_view_read(const char *socket, struct multipath_view *out, struct fault *fault);
 
 /**
- * multipath_view_read_with_kernel - like multipath_view_read(), and add the kernel's maps that the
- * daemon does not list. It is not an error if the daemon does not respond.
+ * multipath_view_read_with_kernel - query the daemon, and add the kernel's maps that the daemon
+ * does not list. It is not an error if the daemon does not respond. Blocks.
+ *
+ * Returns 0, or a negative errno in @fault. Call multipath_view_free() in both cases.
  */
 int multipath_view_read_with_kernel(const char *socket, struct multipath_view *out,
 				    struct fault *fault);

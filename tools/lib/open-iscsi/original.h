@@ -17,5 +17,10 @@
  */
 int original_run(const char *const *object, const char *const *action, struct fault *fault);
 
-/** original_log_out - log out the kernel session @sid through iscsid. Returns like original_run(). */
+/**
+ * original_log_out - log out the kernel session @sid through iscsid. Blocks.
+ *
+ * Returns the exit status of iscsiadm or a negative errno. Unless that is 0, @fault has the error
+ * output.
+ */
 int original_log_out(int64_t sid, struct fault *fault);

@@ -35,7 +35,7 @@ enum record_kind {
 enum record_view {
 	RECORD_FILE,   /* the file format: secrets in clear text, empty keys omitted */
 	RECORD_MASKED, /* like `iscsiadm -o show`: all keys, `<empty>`, secrets as ******** */
-	RECORD_CLEAR,  /* the same with -S: secrets in clear text */
+	RECORD_CLEAR,  /* like `iscsiadm -o show -S`: all keys, secrets in clear text */
 };
 
 struct record;

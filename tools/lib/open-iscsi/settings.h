@@ -46,8 +46,8 @@ bool setting_next(const struct record *record, size_t *position, struct setting 
 
 /**
  * setting_set_silence - make @setting the nop-timeout that matches the timers of @record.
- * @disk_timeout_s: the SCSI timeout of the disks, or 0 if it is unknown, as in setting_next(). It
- *   matters only if the record disables pings.
+ * @disk_timeout_s: the SCSI timeout of the disks, or 0 if it is unknown. It matters only if the
+ *   record disables pings.
  */
 void setting_set_silence(const struct record *record, uint32_t disk_timeout_s,
 			 struct setting *setting);

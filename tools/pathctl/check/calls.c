@@ -107,7 +107,7 @@ struct json_object *check_call_map(struct target_check *check, const char *metho
 	return check_call(check, method, parameters);
 }
 
-/* @list: as config_format_quirks() writes it */
+/* @list: names that are separated by commas and spaces */
 static bool lists_name(const char *list, const char *name)
 {
 	while (*list) {

@@ -85,7 +85,10 @@ uint64_t check_now_ms(void);
 bool check_is_interrupted(void);
 /** Give the following calls @total_ms together, and @call_ms each. */
 void check_limit_time(struct target_check *check, uint32_t total_ms, uint32_t call_ms);
-/** Like check_limit_time(), but the calls continue if the check is interrupted. */
+/**
+ * Give the following calls @total_ms together, and @call_ms each. They continue if the check is
+ * interrupted.
+ */
 void check_limit_cleanup(struct target_check *check, uint32_t total_ms, uint32_t call_ms);
 /** Pause briefly between two polls. Returns false if the time limit has expired. */
 bool check_pause(const struct target_check *check);
@@ -95,10 +98,17 @@ bool check_fail(struct target_check *check, const char *format, ...)
 /** Call @method and consume @parameters. Returns the reply, or NULL and sets check->error. */
 struct json_object *check_call(struct target_check *check, const char *method,
 			       struct json_object *parameters);
-/** Like check_call(), for the daemon at @socket. NULL means the daemon of check_call(). */
+/**
+ * Call @method on the daemon at @socket, and consume @parameters. Returns the reply, or NULL and
+ * sets check->error.
+ * @socket: NULL for the daemon that the check uses
+ */
 struct json_object *check_call_at(struct target_check *check, const char *socket,
 				  const char *method, struct json_object *parameters);
-/** Like check_call(), with the map of check_best_path() as the only parameter. */
+/**
+ * Call @method with the map of check_best_path() as the only parameter. Returns the reply, or NULL
+ * and sets check->error.
+ */
 struct json_object *check_call_map(struct target_check *check, const char *method);
 /** Return the mask of the quirks that the configuration gives the LUN under test. */
 unsigned int check_configured_quirks(struct target_check *check);
@@ -137,7 +147,10 @@ bool check_pr_in(struct target_check *check, enum scsi_pr_in action, struct chec
 
 /* trial.c */
 
-/** Set check->login and the initiator names. Returns as trial_start() does. */
+/**
+ * Set check->login and the initiator names. Returns STATUS_DONE, or another status after printing
+ * the error.
+ */
 enum status trial_read_options(struct target_check *check, const struct arguments *arguments);
 /**
  * Start a private daemon for the portals in @arguments, set check->trial, and direct the calls to
@@ -155,7 +168,10 @@ void check_connection(struct target_check *check);
 
 /** Return whether no disk of check->lun is in use; otherwise set check->error. Needs root. */
 bool host_disks_are_idle(struct target_check *check);
-/** The same for one block device, such as "dm-3". */
+/**
+ * Return whether the block device @name, such as "dm-3", is not in use; otherwise set check->error.
+ * Needs root.
+ */
 bool host_device_is_idle(struct target_check *check, const char *name);
 
 /* sessions.c */

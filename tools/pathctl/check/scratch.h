@@ -48,19 +48,28 @@ struct scratch {
 bool node_start(struct node *node, struct target_check *check, const struct node_options *options);
 /** Log out, stop the daemon, and add its log to the entry of the running check. */
 void node_stop(struct node *node);
-/** Like check_call(). */
+/**
+ * Call @method on the node's daemon, and consume @parameters. Returns the reply, or NULL and sets
+ * the check's error.
+ */
 struct json_object *node_call(struct node *node, const char *method,
 			      struct json_object *parameters);
-/** Like node_call(), but return only whether the call and all its results have succeeded. */
+/**
+ * Call @method on the node's daemon, and consume @parameters. Returns whether the call and all its
+ * results have succeeded; otherwise sets the check's error.
+ */
 bool node_run(struct node *node, const char *method, struct json_object *parameters);
 /** Return new parameters that name the node's map. */
 struct json_object *node_map_parameters(const struct node *node);
 /** Return the Path @index as it was after the start, or NULL after the last. */
 struct json_object *node_path(const struct node *node, size_t index);
-/** Like node_path(), but count only the active paths. A node has at least one. */
+/**
+ * Return the active Path @index as it was after the start, or NULL after the last. A node has at
+ * least one.
+ */
 struct json_object *node_active_path(const struct node *node, size_t index);
 size_t node_count_active(const struct node *node);
-/** Like node_active_path(), but start again after the last. */
+/** Return the active Path @index, modulo the number of active paths. */
 struct json_object *node_rotate_paths(const struct node *node, size_t index);
 /** Close the connection of @path, and wait until the path has its previous state again. */
 bool node_reconnect(struct node *node, struct json_object *path);
@@ -73,7 +82,11 @@ bool fill_randomly(struct target_check *check, void *data, size_t bytes);
 int node_open(const struct node *node);
 /** Run @ios concurrently on the node's map. Returns whether all have succeeded. */
 bool node_io(struct node *node, struct nbd_io *ios, size_t count);
-/** Like check_send(), but repeat @command while the daemon is still recovering @path. */
+/**
+ * Send @command through @path of the node, and add it to the report. Repeats it after unit
+ * attentions, and while the daemon is still recovering @path. Returns whether its status is GOOD;
+ * otherwise sets the check's error.
+ */
 bool node_send(struct node *node, struct json_object *path, struct check_command *command);
 /** Make the daemon send the map's I/O through the portal of @path while that is usable. */
 bool node_prefer(struct node *node, struct json_object *path);

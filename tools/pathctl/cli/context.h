@@ -50,8 +50,12 @@ enum status call_method(struct context *context, const char *method, struct json
 			struct json_object **reply);
 
 /**
- * try_method - like call_method(), but an expected error gives STATUS_DONE and a NULL @reply.
- * @expected: the cause of that error
+ * try_method - call a Varlink method that may fail in an expected way, and wait for the reply.
+ * @parameters: consumed; may be NULL
+ * @reply: the caller releases it with json_object_put(); NULL after an error
+ * @expected: the cause of the expected error
+ *
+ * Returns STATUS_DONE, also for the expected error, or another status after printing the error.
  */
 enum status try_method(struct context *context, const char *method, struct json_object *parameters,
 		       const char *expected, struct json_object **reply);
@@ -74,7 +78,7 @@ enum status show(struct context *context, const char *method, struct json_object
 		 void (*print)(const struct screen *screen, struct json_object *reply));
 
 /**
- * show_results - like show(), for a reply whose member @list has one Result per object.
+ * show_results - call a method and print its reply, whose member @list has one Result per object.
  * @empty: message to print if the list is empty; may be NULL
  *
  * Prints the outcome for each object and reports each failure. Fails if any object failed.
@@ -82,7 +86,12 @@ enum status show(struct context *context, const char *method, struct json_object
 enum status show_results(struct context *context, const char *method,
 			 struct json_object *parameters, const char *list, const char *empty);
 
-/** report_results - print a reply as show_results() does, for callers that also need @reply. */
+/**
+ * report_results - print the outcome of each Result in the member @list of @reply.
+ * @empty: message to print if the list is empty; may be NULL
+ *
+ * Reports each failure. Fails if any object failed.
+ */
 enum status report_results(struct context *context, struct json_object *reply, const char *list,
 			   const char *empty);
 
@@ -112,7 +121,9 @@ enum status report_error(struct context *context, const char *hint, const char *
 /** report_connection_error - print a connection error and its hint; returns the exit status. */
 enum status report_connection_error(struct context *context, const struct fault *fault);
 
-/** report_daemon_error - print the Varlink @error as call_method() does; returns STATUS_FAILED. */
+/**
+ * report_daemon_error - print the Varlink @error with its reason and hint. Returns STATUS_FAILED.
+ */
 enum status report_daemon_error(struct context *context, const char *error,
 				struct json_object *parameters);
 
@@ -124,10 +135,15 @@ enum status report_daemon_error(struct context *context, const char *error,
 enum status argument_parse(struct context *context, const char *name, const char *text,
 			   struct quantity_range range, long long *out);
 
-/** number_parse - like argument_parse(), for a plain number from @min to @max. */
+/**
+ * number_parse - parse a plain number from @min to @max.
+ * @name: names the argument in the error message, for example "--count"
+ *
+ * Returns STATUS_DONE, or another status after printing the error.
+ */
 enum status number_parse(struct context *context, const char *name, const char *text, long long min,
 			 long long max, long long *out);
 
-/** usage_error - like report_error(), but returns STATUS_USAGE. */
+/** usage_error - print "pathctl: …" and, if @hint is set, "hint: …". Returns STATUS_USAGE. */
 enum status usage_error(struct context *context, const char *hint, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

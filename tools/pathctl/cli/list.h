@@ -28,7 +28,8 @@ enum status show_list(struct context *context, const struct arguments *arguments
 		      const struct table *table);
 
 /**
- * print_list - print @reply as show_list() does, for rows that do not come from the daemon.
+ * print_list - print rows that do not come from the daemon: as @table, as JSON with --json, or only
+ * their names with --names.
  *
  * Call table_choose() first.
  */

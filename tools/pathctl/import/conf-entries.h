@@ -34,7 +34,8 @@ struct conf {
  * @built_in: the output of `multipath -t`, or NULL
  * @built_in_count: receives the number of its entries
  *
- * Returns the result of multipath_conf_read().
+ * Returns 0, or the negative errno of the first file that cannot be read; the other files are still
+ * parsed.
  */
 int conf_read(struct conf *conf, const char *built_in, const char *root, size_t *built_in_count,
 	      struct fault *fault);
@@ -48,7 +49,10 @@ void conf_free(struct conf *conf); /* also usable with cleanup() */
 const struct conf_entry *conf_get(const struct conf *conf, const char *section, unsigned int block,
 				  const char *key);
 
-/** conf_value - like conf_get(), but returns the value, or "". */
+/**
+ * conf_value - return the value of the last entry for @key, or "". @block is 0 for entries outside
+ * blocks.
+ */
 const char *conf_value(const struct conf *conf, const char *section, unsigned int block,
 		       const char *key);
 

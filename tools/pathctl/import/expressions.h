@@ -9,7 +9,9 @@ struct conf_entry;
 
 /* In all these functions, a NULL entry matches everything. */
 
-/** expression_compile - returns the result of regcomp(). Ignores a leading "!". */
+/**
+ * expression_compile - compile the entry without a leading "!". Returns 0 or a REG_* error code.
+ */
 int expression_compile(const struct conf_entry *entry, regex_t *out);
 
 /** expression_matches - an invalid expression matches nothing. */

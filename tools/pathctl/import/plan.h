@@ -33,8 +33,8 @@ struct plan_line {
 	enum plan_outcome outcome;
 	char *what;    /* the item as it appears in the original files */
 	char *how;     /* the pathd equivalent, or why there is none */
-	bool in_conf;  /* see struct plan_item */
-	char *section; /* likewise */
+	bool in_conf;  /* the item is a line of multipath.conf */
+	char *section; /* the [login] or [portal] section that receives it; or NULL */
 };
 
 struct plan_secret {
@@ -89,7 +89,11 @@ char *plan_format_list(const char *format, va_list arguments);
 void plan_report(struct plan *plan, enum plan_outcome outcome, const char *what, const char *format,
 		 ...) __attribute__((format(printf, 4, 5)));
 
-/** plan_report_item - like plan_report(). @item is copied; NULL adds no line. */
+/**
+ * plan_report_item - add a report line with the outcome for @item, unless the same line exists.
+ * @item: copied; NULL adds no line
+ * @format: how the item was imported, or why it was not; must never contain a secret
+ */
 void plan_report_item(struct plan *plan, enum plan_outcome outcome, const struct plan_item *item,
 		      const char *format, ...) __attribute__((format(printf, 4, 5)));
 
@@ -108,7 +112,11 @@ bool plan_mentions(const struct plan *plan, const char *what);
 int plan_set(struct plan *plan, const char *section, const char *key, const char *value,
 	     struct fault *fault);
 
-/** plan_add - like plan_set(), for an option that may be repeated. */
+/**
+ * plan_add - add `key = value` to [section], for an option that may be repeated.
+ *
+ * Returns 0, also if this line exists, or -EINVAL if it cannot be written in a configuration file.
+ */
 int plan_add(struct plan *plan, const char *section, const char *key, const char *value,
 	     struct fault *fault);
 

@@ -35,5 +35,5 @@ extern const char top_view_help[];
 /** top_view_on_key - apply a result of terminal_read_key(). Unknown keys are ignored. */
 void top_view_on_key(struct top_view *view, int key);
 
-/** top_view_edit_filter - like top_view_on_key(), while ->edits_filter is set. */
+/** top_view_edit_filter - apply a key to the filter text. Call it while ->edits_filter is set. */
 void top_view_edit_filter(struct top_view *view, int key);
