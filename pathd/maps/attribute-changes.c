@@ -63,13 +63,16 @@ static int compare_poll(const struct task *task, size_t length, const struct pat
 	const uint8_t *data = task->buffer->data;
 	struct dsm_lun lun = path->dsm.lun;
 	struct scsi_mode mode = { .write_protected = lun.read_only };
-	const int code = task->rounds == POLL_CAPACITY_16
-				 ? scsi_capacity_16_decode(data, length, &lun.geometry, &lun.limits)
-			 : task->rounds == POLL_CAPACITY_10
-				 ? scsi_capacity_10_decode(data, length, &lun.geometry)
-			 : task->rounds == POLL_MODE_6 ? scsi_mode_6_decode(data, length, &mode)
-						       : scsi_mode_10_decode(data, length, &mode);
+	int code;
 
+	if (task->rounds == POLL_CAPACITY_16)
+		code = scsi_capacity_16_decode(data, length, &lun.geometry, &lun.limits);
+	else if (task->rounds == POLL_CAPACITY_10)
+		code = scsi_capacity_10_decode(data, length, &lun.geometry);
+	else if (task->rounds == POLL_MODE_6)
+		code = scsi_mode_6_decode(data, length, &mode);
+	else
+		code = scsi_mode_10_decode(data, length, &mode);
 	if (code < 0)
 		return code;
 	return lun.geometry.capacity_blocks != path_blocks(path) ||

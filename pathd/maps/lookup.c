@@ -239,9 +239,10 @@ bool path_has_no_logical_unit(const struct path *path)
 {
 	const struct manager *manager = path->nexus->manager;
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	const bool probe_has_failed = !path->dsm.has_lun && path->dsm.error != 0 &&
+				      path->dsm.error != ETIMEDOUT;
 
-	return path->nexus->number != 0 && !path->dsm.has_lun && path->dsm.error != 0 &&
-	       path->dsm.error != ETIMEDOUT && host &&
+	return path->nexus->number != 0 && probe_has_failed && host &&
 	       host->lun_is_gone(manager->plane, path->nexus->id, path->lun);
 }
 

@@ -14,10 +14,10 @@ enum lun_alert lun_alert_from_rule(const struct dsm_rule *rule)
 {
 	const bool attention = rule->events & DSM_EVENT_ATTENTION;
 
+	if ((rule->events & DSM_EVENT_SPACE) && attention)
+		return LUN_ALERT_SPACE_LOW;
 	if (rule->events & DSM_EVENT_SPACE)
-		return attention                           ? LUN_ALERT_SPACE_LOW
-		       : rule->action == DSM_ACTION_CALLER ? LUN_ALERT_OUT_OF_SPACE
-							   : LUN_ALERT_NONE;
+		return rule->action == DSM_ACTION_CALLER ? LUN_ALERT_OUT_OF_SPACE : LUN_ALERT_NONE;
 	/* A deferred error means that an acknowledged write has failed later. */
 	if ((rule->events & DSM_EVENT_MEDIUM) || rule->sense == DSM_RULE_DEFERRED)
 		return LUN_ALERT_MEDIUM;

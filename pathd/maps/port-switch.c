@@ -25,15 +25,16 @@
 static enum dsm_switch_readiness readiness_of(const struct path *path)
 {
 	const struct dsm_path *dsm = &path->dsm;
+	const bool works = dsm_path_in_service(dsm) || dsm->state == DSM_PATH_MARGINAL;
+	const bool awaits_group = dsm->reason == DSM_PATH_REASON_GROUP_TRANSITION ||
+				  dsm->reason == DSM_PATH_REASON_GROUP_UNAVAILABLE;
 
 	if (!path_allows(path, PATH_HOLDS_SWITCH))
 		return DSM_SWITCH_UNUSABLE;
 	if (dsm->state == DSM_PATH_PROBING && dsm->reason != DSM_PATH_REASON_PROBE_FAILED &&
 	    dsm->reason != DSM_PATH_REASON_LUN_GONE)
 		return DSM_SWITCH_PENDING;
-	if (!dsm->verified || !(dsm_path_in_service(dsm) || dsm->state == DSM_PATH_MARGINAL ||
-				dsm->reason == DSM_PATH_REASON_GROUP_TRANSITION ||
-				dsm->reason == DSM_PATH_REASON_GROUP_UNAVAILABLE))
+	if (!dsm->verified || !(works || awaits_group))
 		return DSM_SWITCH_UNUSABLE;
 	/* A node that is fenced, or has not joined, has no registered path and so cannot switch. */
 	return path_allows(path, PATH_HOLD_NO_KEY) ? DSM_SWITCH_READY : DSM_SWITCH_PENDING;
@@ -63,6 +64,11 @@ size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POL
 	return count;
 }
 
+static bool awaits_revalidation(const struct path *path)
+{
+	return path->revalidation_seq < path->nexus->revalidation_seq;
+}
+
 /*
  * Returns whether a manual switch would use a path that still needs revalidation. Only a manual
  * switch uses a path that is out of service, and no other code revalidates such a path. The path is
@@ -71,11 +77,12 @@ size_t port_switch_paths(const struct map *map, struct dsm_switch_path paths[POL
 static bool is_unverified_switch_path(const struct path *path)
 {
 	const struct dsm_switch *machine = &path->map->port_switch->machine;
+	const bool is_in_requested_group = machine->requested &&
+					   path->dsm.lun.port.group_id == machine->requested_group;
 
-	return machine->requested && path->dsm.lun.port.group_id == machine->requested_group &&
-	       !dsm_path_in_service(&path->dsm) && readiness_of(path) == DSM_SWITCH_READY &&
-	       (path->revalidation_seq < path->nexus->revalidation_seq ||
-		path->dsm.probe_outstanding);
+	return is_in_requested_group && !dsm_path_in_service(&path->dsm) &&
+	       readiness_of(path) == DSM_SWITCH_READY &&
+	       (awaits_revalidation(path) || path->dsm.probe_outstanding);
 }
 
 static void verify_switch_paths(struct map *map)
@@ -99,8 +106,7 @@ static bool must_wait(const struct map *map)
 	const struct path *path;
 
 	list_for_each(path, &map->paths, in_map)
-		if ((dsm_path_in_service(&path->dsm) &&
-		     path->revalidation_seq < path->nexus->revalidation_seq) ||
+		if ((dsm_path_in_service(&path->dsm) && awaits_revalidation(path)) ||
 		    is_unverified_switch_path(path) || nexus_is_unreachable(path->nexus))
 			return true;
 	return (map->holds & (MAP_HOLD_UNACKED_WRITES | MAP_HOLD_CRASH_RECOVERY)) ||

@@ -155,6 +155,12 @@ static size_t count_members(const struct peer_set *set, const struct map *map)
 	return count;
 }
 
+/* Returns whether test reads may go to the optimized paths of other groups. */
+static bool may_read_reserves(const struct path *first)
+{
+	return is_optimized(first) && (first->dsm.lun.port.alua || has_one_target_port(first));
+}
+
 static struct peer_set find_peers(const struct map *map)
 {
 	struct peer_set set = { 0 };
@@ -164,8 +170,8 @@ static struct peer_set find_peers(const struct map *map)
 		if (path_allows(path, PATH_HOLDS_IO) &&
 		    path->group < (set.first ? set.first->group : POLICY_GROUP_NONE))
 			set.first = path;
-	set.has_reserves = set.first && count_members(&set, map) == 1 && is_optimized(set.first) &&
-			   (set.first->dsm.lun.port.alua || has_one_target_port(set.first));
+	set.has_reserves = set.first && count_members(&set, map) == 1 &&
+			   may_read_reserves(set.first);
 	return set;
 }
 

@@ -172,6 +172,7 @@ static void prepare_commands(struct task *task)
 			      !path->map || !dsm_path_in_service(&path->dsm) ||
 			      path->dsm.needs_test;
 	const bool only_wwid = path->wwid_requested;
+	const bool is_working = !complete && path->dsm.state == DSM_PATH_USABLE;
 
 	task->revalidation_seq = task->nexus->revalidation_seq;
 	task->wwid_check_seq = task->manager->maps->wwid_check_seq;
@@ -188,8 +189,7 @@ static void prepare_commands(struct task *task)
 		prepare_page(task, &check_commands->page_80, 0x80, check_commands->data_80,
 			     sizeof(check_commands->data_80));
 	/* A read shows that the LUN is ready as well. */
-	if (count_due(check_commands) > 0 && !complete && path->dsm.state == DSM_PATH_USABLE &&
-	    (only_wwid || checks_with_read(path)))
+	if (count_due(check_commands) > 0 && is_working && (only_wwid || checks_with_read(path)))
 		return;
 	prepare(task, &check_commands->ready, NULL, 0);
 	/*
@@ -331,10 +331,11 @@ static bool repeat_if_late(struct task *task, const struct dsm_rule *rule)
 {
 	struct check_commands *check_commands = task->check_commands;
 	const bool other_lun_responded = task->nexus->checks.responses != check_commands->responses;
+	const bool is_late = rule && any_lost(check_commands) &&
+			     (rule->transport == DSM_TRANSPORT_TIMEOUT ||
+			      rule->transport == DSM_TRANSPORT_BLOCKED);
 
-	if (!rule || !any_lost(check_commands) || !dsm_path_in_service(&task->path->dsm) ||
-	    needs_revalidation(task) ||
-	    (rule->transport != DSM_TRANSPORT_TIMEOUT && rule->transport != DSM_TRANSPORT_BLOCKED))
+	if (!is_late || !dsm_path_in_service(&task->path->dsm) || needs_revalidation(task))
 		return false;
 	if (rule->transport == DSM_TRANSPORT_BLOCKED && waits_for_earlier_command(task))
 		return true;
@@ -359,6 +360,11 @@ static void finish_check(struct task *task, const struct dsm_rule *rule, enum ch
 	path_on_check(path, nexus_number, rule, finding);
 }
 
+static bool was_rejected(const struct check_command *check_command)
+{
+	return check_command->requested && check_command->outcome.status != SCSI_GOOD;
+}
+
 /* Also returns false if a VPD page was rejected. The LUN then gets a full probe, with retries. */
 static bool is_same_lun(const struct task *task)
 {
@@ -368,8 +374,7 @@ static bool is_same_lun(const struct task *task)
 
 	if (!page_83->requested && !page_80->requested) /* nothing to compare */
 		return true;
-	if ((page_83->requested && page_83->outcome.status != SCSI_GOOD) ||
-	    (page_80->requested && page_80->outcome.status != SCSI_GOOD))
+	if (was_rejected(page_83) || was_rejected(page_80))
 		return false;
 	return dsm_lun_is_same(&task->path->dsm.lun, check_commands->data_83,
 			       page_83->requested ? page_83->transferred : 0,
@@ -426,6 +431,8 @@ static bool wants_read(struct path *path)
 {
 	const struct dsm_geometry *geometry = &path->dsm.lun.geometry;
 	const enum policy_access access = path_access(path);
+	const bool is_active = access == POLICY_ACCESS_OPTIMIZED ||
+			       access == POLICY_ACCESS_NON_OPTIMIZED;
 
 	if (!path->map || geometry->capacity_blocks == 0)
 		return false;
@@ -437,9 +444,7 @@ static bool wants_read(struct path *path)
 	if (path->dsm.not_owner)
 		return true;
 	/* Without ALUA, an inactive state came from sense data, possibly that of the last read. */
-	return (!path->dsm.lun.port.alua || access == POLICY_ACCESS_OPTIMIZED ||
-		access == POLICY_ACCESS_NON_OPTIMIZED) &&
-	       is_read_configured(path);
+	return (!path->dsm.lun.port.alua || is_active) && is_read_configured(path);
 }
 
 /* The test could block the connection, and with it the barrier of a write drain. */
@@ -516,6 +521,12 @@ static const struct dsm_outcome *decisive_outcome(const struct check_commands *c
 						  : &first_command(check_commands)->outcome;
 }
 
+static bool reports_only_lun_change(const struct dsm_rule *rule)
+{
+	return (rule->events & DSM_EVENT_ATTENTION) &&
+	       (rule->events & DSM_EVENTS_REVALIDATE) == DSM_EVENT_LUNS;
+}
+
 static void on_all_completed(struct task *task)
 {
 	const struct dsm_retry_context retry_context = { .now_ms = manager_now_ms(task->manager) };
@@ -535,10 +546,9 @@ static void on_all_completed(struct task *task)
 		return;
 	}
 	rule = dsm_classify(outcome);
-	if (needs_revalidation(task) && (rule->events & DSM_EVENT_ATTENTION) &&
-	    (rule->events & DSM_EVENTS_REVALIDATE) == DSM_EVENT_LUNS) {
-		evaluate_check(task,
-			       NULL); /* the LUN change is known, and the VPD pages were read */
+	if (needs_revalidation(task) && reports_only_lun_change(rule)) {
+		/* The LUN change is known, and the VPD pages were read. */
+		evaluate_check(task, NULL);
 		return;
 	}
 	step = dsm_decide(rule, DSM_COMMAND_PROBE, &task->attempts, &retry_context);

@@ -106,14 +106,14 @@ static void on_result(struct task *task, const struct plane_result *result)
 	struct path *path = path_at(nexus, task->command.lun);
 	const struct dsm_rule *rule = path_test_read_finish(task, result, DSM_COMMAND_READ);
 	const struct dsm_step step = dsm_decide(rule, DSM_COMMAND_READ, &task->attempts, &context);
-	bool fails_path;
+	bool fails_path, concerns_path;
 
 	nexus->transfer.unanswered = result->outcome == PLANE_OUTCOME_LOST ||
 				     result->outcome == PLANE_OUTCOME_TIMEOUT;
 	fails_path = path && step.kind == DSM_STEP_FAIL_PATH &&
 		     path_count_tested_siblings(path) > 0;
-	if (path && (fails_path || (rule->events & PATH_EVENTS)) &&
-	    !path_on_rule(path, task->number, rule, fails_path))
+	concerns_path = path && (fails_path || (rule->events & PATH_EVENTS));
+	if (concerns_path && !path_on_rule(path, task->number, rule, fails_path))
 		path = NULL;
 	if (rule->action == DSM_ACTION_OK || rule->then == DSM_ACTION_CALLER) {
 		pass(nexus);

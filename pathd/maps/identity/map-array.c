@@ -249,9 +249,10 @@ static bool may_use(const struct manager *manager, const struct map_record *reco
 		    const struct path *path)
 {
 	const char *accepted = record->stored.accepted_wwid;
+	const bool accepts_wwid = !*accepted ||
+				  strcmp(accepted, path->dsm.lun.identity.original_wwid) == 0;
 
-	return !record->map &&
-	       (!*accepted || strcmp(accepted, path->dsm.lun.identity.original_wwid) == 0) &&
+	return !record->map && accepts_wwid &&
 	       (path->dsm.lun.identity.worldwide || is_record_of(manager, record, path->nexus));
 }
 

@@ -89,10 +89,11 @@ void lun_send_command(struct manager *manager, struct plane_command *command, co
 	const bool manual_scan = nexus && nexus->manual_scan;
 	const bool is_foreign = nexus && nexus_hardware_session(nexus);
 	const struct path *path = manual_scan || is_foreign ? path_at(nexus, command->lun) : NULL;
-
+	const bool is_manual_report = manual_scan && command->cdb[0] == SCSI_REPORT_LUNS;
 	/* Until the first probe of a path succeeds, its disk may still be being created. */
-	command->no_new_disk = (manual_scan && command->cdb[0] == SCSI_REPORT_LUNS) ||
-			       (path && (path->has_disk || is_foreign) && path->dsm.has_lun);
+	const bool had_disk = path && (path->has_disk || is_foreign) && path->dsm.has_lun;
+
+	command->no_new_disk = is_manual_report || had_disk;
 	debug_watch_command(command, purpose);
 	manager->setup.plane_ops->execute(manager->plane, command);
 }
@@ -306,6 +307,12 @@ void luns_delete_leftover(struct nexus *nexus)
 							disks.luns[i]);
 }
 
+static bool is_disk_needed(struct nexus *nexus, uint64_t lun)
+{
+	return path_at(nexus, lun) || lun_should_have_path(nexus, lun) ||
+	       scsi_query_is_pending(nexus, lun);
+}
+
 void luns_delete_queried(struct nexus *nexus, const uint64_t *lun)
 {
 	cleanup(clear_list) struct disk_list disks = { 0 };
@@ -313,8 +320,6 @@ void luns_delete_queried(struct nexus *nexus, const uint64_t *lun)
 	if (!list_disks(nexus, &disks))
 		return;
 	for (size_t i = 0; i < disks.count; i++)
-		if ((!lun || disks.luns[i] == *lun) && !path_at(nexus, disks.luns[i]) &&
-		    !lun_should_have_path(nexus, disks.luns[i]) &&
-		    !scsi_query_is_pending(nexus, disks.luns[i]))
+		if ((!lun || disks.luns[i] == *lun) && !is_disk_needed(nexus, disks.luns[i]))
 			lun_deletion_schedule(nexus, disks.luns[i], false);
 }

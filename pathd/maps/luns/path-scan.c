@@ -63,12 +63,15 @@ static bool is_disk(const struct nexus *nexus, const struct task *task,
 		    const struct plane_result *result)
 {
 	struct scsi_inquiry inquiry;
+	const bool succeeded = result->outcome == PLANE_OUTCOME_RESPONSE &&
+			       result->status == SCSI_GOOD;
+	const bool claims_management = nexus->manager->setup.config->claim.management_luns;
 
-	return result->outcome == PLANE_OUTCOME_RESPONSE && result->status == SCSI_GOOD &&
-	       scsi_inquiry_decode(task->buffer->data, result->transferred, &inquiry) == 0 &&
-	       inquiry.qualifier == 0 && inquiry.product.device_type == 0 &&
-	       (nexus->manager->setup.config->claim.management_luns ||
-		!dsm_product_is_management(&inquiry.product));
+	if (!succeeded ||
+	    scsi_inquiry_decode(task->buffer->data, result->transferred, &inquiry) != 0)
+		return false;
+	return inquiry.qualifier == 0 && inquiry.product.device_type == 0 &&
+	       (claims_management || !dsm_product_is_management(&inquiry.product));
 }
 
 static void on_inquiry_done(struct task *task, const struct plane_result *result)

@@ -61,11 +61,13 @@ static void log_skipped_lun(const struct nexus *nexus, const struct skipped_lun 
 {
 	uint32_t number = 0;
 	char text[200];
+	bool is_common;
 
 	scsi_lun_number(entry->lun, &number);
 	snprintf(text, sizeof(text), "skipping LUN %u: %s%s", number, entry->why,
 		 is_management ? "; to use it, set management-luns = yes in [claim]" : "");
-	if (nexus->kind == NEXUS_ISCSI && !gone && (number != 0 || is_management))
+	is_common = nexus->kind != NEXUS_ISCSI || gone || (number == 0 && !is_management);
+	if (!is_common)
 		nexus_event(nexus, EVENT_LUN_UNSUPPORTED, MANAGER_EVENT_INFO, "%s", text);
 	else
 		log_line(LOG_LEVEL_DEBUG, "session %u: %s", nexus->id, text);

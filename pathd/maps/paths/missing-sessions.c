@@ -285,9 +285,11 @@ static bool was_unmapped(const struct manager *manager, const struct map_record 
 /* An adopted session becomes NEXUS_KNOWN without a path if its portal does not respond to the scan. */
 bool map_record_awaits_login(const struct map_record *record, const struct nexus *nexus)
 {
-	return nexus->presence.lost_us != 0 &&
-	       (nexus->presence.state == NEXUS_ABSENT || list_empty(&nexus->paths)) &&
-	       nexus_should_provide_path(nexus, record);
+	const bool is_down = nexus->presence.lost_us != 0;
+	const bool luns_unknown = nexus->presence.state == NEXUS_ABSENT ||
+				  list_empty(&nexus->paths);
+
+	return is_down && luns_unknown && nexus_should_provide_path(nexus, record);
 }
 
 void map_record_fill_loss(const struct manager *manager, const struct map_record *record,

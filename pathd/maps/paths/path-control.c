@@ -21,6 +21,12 @@ static bool is_last_path(const struct path *path, const bool *sessions)
 	return true;
 }
 
+/* If the data plane reports users only asynchronously, assume that there are some. */
+static bool may_have_users(const struct map *map)
+{
+	return map->users.count > 0 || map->manager->setup.plane_ops->host;
+}
+
 int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, struct fault *fault)
 {
 	struct path *path = path_find(manager, path_id);
@@ -37,9 +43,7 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
 			"pass through a map; to stop its I/O, use `pathctl lun detach`",
 			path_device(path, (char[32]){ 0 }));
 	map = path->map;
-	/* If the data plane reports users only asynchronously, assume that there are some. */
-	if (!force && is_last_path(path, NULL) &&
-	    (map->users.count > 0 || manager->setup.plane_ops->host))
+	if (!force && is_last_path(path, NULL) && may_have_users(map))
 		return fault_set_cause(fault, CAUSE_LAST_PATH, -EBUSY,
 				       "this is the last usable path of map %s, which %s in use",
 				       map->record->stored.name,

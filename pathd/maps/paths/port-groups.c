@@ -88,9 +88,12 @@ static const struct path *next_path(const struct map *map, struct task *task)
 	unsigned int position = 0;
 
 	list_for_each(path, &map->paths, in_map) {
-		if (++position <= task->rounds || path->nexus->id == task->command.session_id ||
-		    !path_allows(path, PATH_HOLDS_COMMAND | PATH_HOLD_UNRESPONSIVE) ||
-		    (reported->count > 0 && !is_omitted(path, reported)))
+		const bool was_tried = ++position <= task->rounds ||
+				       path->nexus->id == task->command.session_id;
+
+		if (was_tried || !path_allows(path, PATH_HOLDS_COMMAND | PATH_HOLD_UNRESPONSIVE))
+			continue;
+		if (reported->count > 0 && !is_omitted(path, reported))
 			continue;
 		task->rounds = position;
 		return path;
@@ -203,9 +206,13 @@ void task_port_groups(struct map *map)
 {
 	struct path *through = choose_path(map, PATH_HOLDS_COMMAND | PATH_HOLD_UNRESPONSIVE);
 	struct task *task = map->port_groups;
+	const struct manager *manager = map->manager;
+	const bool must_replace =
+		task && through &&
+		manager->setup.plane_ops->session_is_unresponsive(manager->plane,
+								  task->command.session_id);
 
-	if (task && (!through || !map->manager->setup.plane_ops->session_is_unresponsive(
-					 map->manager->plane, task->command.session_id))) {
+	if (task && !must_replace) {
 		task->again = true;
 		return;
 	}

@@ -246,14 +246,24 @@ static bool awaits_transfer_test(const struct nexus *nexus)
 	return false;
 }
 
+static bool is_scanning(const struct nexus *nexus)
+{
+	return nexus->scan.task || nexus->scan.state == SCAN_NOT_DONE ||
+	       nexus->skipped_luns.inquiries_pending > 0;
+}
+
+static bool is_probing(const struct nexus *nexus)
+{
+	return nexus->probes.running > 0 || !list_empty(&nexus->probes.waiting);
+}
+
 void nexus_settle(struct nexus *nexus)
 {
 	char text[NEXUS_SUMMARY_SIZE];
 
 	nexus_place_skipped(nexus);
-	if (nexus->number == 0 || nexus->scan.task || nexus->scan.state == SCAN_NOT_DONE ||
-	    nexus->probes.running > 0 || nexus->skipped_luns.inquiries_pending > 0 ||
-	    !list_empty(&nexus->probes.waiting) || awaits_transfer_test(nexus))
+	if (nexus->number == 0 || is_scanning(nexus) || is_probing(nexus) ||
+	    awaits_transfer_test(nexus))
 		return;
 	nexus_summarize(nexus, text);
 	nexus_clear_duplicates(nexus);

@@ -38,12 +38,16 @@ static bool update_lines(FILE *file, const struct binding *binding)
 	size_t size = 0;
 
 	for (ssize_t length; (length = getline(&line, &size, file)) > 0;) {
+		const bool is_binding = sscanf(line, "%255s %255s", name, wwid) == 2 &&
+					name[0] != '#';
+		const bool has_name = is_binding && strcmp(name, binding->name) == 0;
+		const bool has_wwid = is_binding && strcmp(wwid, binding->wwid) == 0;
+		const bool is_foreign = !strstr(line, BINDINGS_MARK);
+
 		has_newline = line[length - 1] == '\n';
-		if (sscanf(line, "%255s %255s", name, wwid) != 2 || name[0] == '#' ||
-		    (strcmp(name, binding->name) != 0 && strcmp(wwid, binding->wwid) != 0))
+		if (!has_name && !has_wwid)
 			continue;
-		if ((strcmp(name, binding->name) == 0 && strcmp(wwid, binding->wwid) == 0) ||
-		    (!binding->renamed && !strstr(line, BINDINGS_MARK)))
+		if ((has_name && has_wwid) || (is_foreign && !binding->renamed))
 			adds = false;
 		else if (pwrite(fileno(file), "#", 1, ftell(file) - length) != 1)
 			return false;
@@ -86,9 +90,10 @@ void bindings_file_add(const struct map *map)
 	const struct manager_setup *setup = &map->manager->setup;
 	const struct map_record *record = map->record;
 	struct binding *binding;
+	const bool writes_file = setup->bindings_file && setup->plane_ops->host && !setup->early &&
+				 !setup->config->daemon.coexist_with_multipathd;
 
-	if (!setup->bindings_file || !setup->plane_ops->host || setup->early ||
-	    setup->config->daemon.coexist_with_multipathd || has_imported_name(record) ||
+	if (!writes_file || has_imported_name(record) ||
 	    strcmp(record->stored.name, map_dm_wwid(record)) == 0)
 		return;
 	binding = memory_new(sizeof(*binding));
