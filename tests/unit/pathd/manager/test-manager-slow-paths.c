@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* A map with two paths and steady I/O, of which one becomes slow. */
+/* A map has steady I/O on two paths, of which one becomes slow. A third path has no I/O. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -51,13 +51,15 @@ static bool path_stats(struct plane *plane, uint32_t map_id, uint32_t path_id,
 		       struct plane_path_stats *out)
 {
 	const struct plane_path *second = fixture_map_path(fixture_map(model.fixture, NULL), 2);
+	const struct plane_path *third = fixture_map_path(fixture_map(model.fixture, NULL), 3);
+	const bool is_third = third && third->path_id == path_id;
 	const bool is_second = second && second->path_id == path_id;
-	typeof(model.counters[0]) *counters = &model.counters[is_second];
+	typeof(model.counters[0]) *counters = &model.counters[is_third ? 2 : is_second];
 	const uint64_t reads = (now_us(model.fixture) - counters->at_us) / model.gap_us;
 
 	model.samples++;
 	*out = counters->stats;
-	if (model.is_idle)
+	if (model.is_idle || is_third)
 		return true;
 	counters->at_us += reads * model.gap_us;
 	if (model.only_first_group && !is_in_first_group(1 + is_second))
@@ -95,7 +97,7 @@ static void report_io(struct fixture *fixture)
 				       &(struct plane_io_report){ 0 });
 }
 
-static struct fixture *begin(void **state, const char *settings)
+static struct fixture *begin_with_paths(void **state, const char *settings, unsigned int paths)
 {
 	struct fixture *fixture = *state;
 	struct config *config = NULL;
@@ -108,9 +110,9 @@ static struct fixture *begin(void **state, const char *settings)
 	manager_reconfigure(fixture->manager, config);
 	config_free(fixture->config);
 	fixture->config = config;
-	fixture->portals_listed = 2;
+	fixture->portals_listed = paths;
 	fixture_log_in(fixture, &persistent);
-	RUN_UNTIL(fixture, published_paths(fixture) == 2);
+	RUN_UNTIL(fixture, published_paths(fixture) == paths);
 	fixture->ops.execute = execute;
 	fixture->ops.path_stats = path_stats;
 	report_io(fixture);
@@ -118,6 +120,11 @@ static struct fixture *begin(void **state, const char *settings)
 	assert_int_equal(model.test_reads, 0);
 	model.slow_io = model.slow_reads = true;
 	return fixture;
+}
+
+static struct fixture *begin(void **state, const char *settings)
+{
+	return begin_with_paths(state, settings, 2);
 }
 
 static void end(struct fixture *fixture)
@@ -346,6 +353,29 @@ static void non_optimized_path_is_not_compared(void **state)
 	assert_int_equal(events_named(fixture, "path-slow"), 0);
 }
 
+static void check_groups(struct fixture *fixture, uint32_t first, uint32_t second, uint32_t third)
+{
+	assert_int_equal(fixture_map_path(fixture_map(fixture, NULL), 1)->group, first);
+	assert_int_equal(fixture_map_path(fixture_map(fixture, NULL), 2)->group, second);
+	assert_int_equal(fixture_map_path(fixture_map(fixture, NULL), 3)->group, third);
+}
+
+static void slow_path_gets_a_group_before_the_non_optimized_one(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->alua = true;
+	fixture->alua_states[3] = DSM_ALUA_NON_OPTIMIZED;
+	begin_with_paths(state, "[map]\npolicy = round-robin\n", 3);
+	check_groups(fixture, 0, 0, 1);
+	wait_until_marginal(fixture);
+	check_groups(fixture, 0, 1, 2);
+	model.slow_io = model.slow_reads = false;
+	RUN_UNTIL(fixture, second_group(fixture) == 0);
+	check_groups(fixture, 0, 0, 1);
+	end(fixture);
+}
+
 static void idle_map_is_not_sampled_until_it_reports_io(void **state)
 {
 	struct fixture *fixture = begin(state, "[map]\nverify-interval = 5s\n");
@@ -432,6 +462,7 @@ int main(void)
 		BOTH_PLANES(acknowledged_slow_path_is_avoided_but_not_reported),
 		BOTH_PLANES(acknowledgement_does_not_cover_a_path_that_becomes_slow_later),
 		BOTH_PLANES(non_optimized_path_is_not_compared),
+		BOTH_PLANES(slow_path_gets_a_group_before_the_non_optimized_one),
 		BOTH_PLANES(idle_map_is_not_sampled_until_it_reports_io),
 		BOTH_PLANES(slow_path_takes_over_without_a_change_of_groups),
 		BOTH_PLANES(reinstate_returns_a_slow_path),
