@@ -27,6 +27,8 @@ static void set_state(struct nexus *nexus, enum transfer_state state)
 
 	if (nexus->transfer.state == state)
 		return;
+	/* Only transfer_test_on_login() requires a new test, or revokes one that has passed. */
+	assert(state != TRANSFER_PENDING && nexus->transfer.state != TRANSFER_PASSED);
 	nexus->transfer.state = state;
 	list_for_each(path, &nexus->paths, node)
 		map_touch(path->map);

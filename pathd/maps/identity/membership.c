@@ -13,6 +13,7 @@ void path_set_membership(struct path *path, enum path_membership membership)
 	};
 
 	assert(allowed_from[membership] & 1U << path->membership);
+	assert((membership == PATH_MEMBER) == (path->map != NULL));
 	path->membership = membership;
 }
 

@@ -16,6 +16,7 @@ void nexus_adoption_end(struct nexus *nexus)
 {
 	if (nexus->adoption.state != NEXUS_ADOPTION_AWAITED)
 		return;
+	assert(nexus->manager->maps->adopting > 0);
 	nexus->adoption.state = NEXUS_ADOPTION_LATE;
 	nexus->manager->maps->adopting--;
 	manager_settle_soon(nexus->manager);
