@@ -306,6 +306,8 @@ int kernel_login_open(struct plane *plane, uint32_t session_id, int fd,
 
 	if (session)
 		kernel_hold_end_drain(plane, session, "a login begins");
+	/* A table that is loaded during the login must omit its paths; see struct dm_maps_path. */
+	kernel_maps_touch_session(plane, session_id);
 	return netlink_sessions_login_open(plane->kernel_sessions, session_id, fd, events, owner,
 					   fault);
 }

@@ -1,10 +1,14 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Runs the simulation of the kernel data plane on COUNT seeds.
+# Runs the simulation of the kernel data plane on COUNT seeds, and on those that have failed in the past.
 # Usage: kernel-plane.sh BUILD FIRST-SEED COUNT
 . "$(dirname "$0")/lib.sh"
 
 program=$1/tests/unit/pathd/kernel/simulation/simulate-kernel
+for seed in 1652 1740 1750 2236; do
+	check "seed $seed passes" "$program" $seed
+done
+
 name="the kernel data plane keeps its rules for $3 seeds"
 if "$program" "$2" "$3" >&2; then
 	ok "$name"
