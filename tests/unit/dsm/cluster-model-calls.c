@@ -80,7 +80,7 @@ static void create_context(size_t index)
 }
 
 /* A leave during a join of the same node is a loss of the key, and so requires a reboot. */
-static bool overlaps_leave(const struct call *wanted)
+static bool limit_overlaps_leave(const struct call *wanted)
 {
 	for_each_call(call)
 		if (call->origin.kind != CALL_NONE && call->node == wanted->node &&
@@ -91,7 +91,7 @@ static bool overlaps_leave(const struct call *wanted)
 
 struct call *call_start(const struct call *wanted)
 {
-	if (overlaps_leave(wanted))
+	if (limit_overlaps_leave(wanted))
 		return NULL;
 	for_each_call(call) {
 		if (call->origin.kind != CALL_NONE)
@@ -136,7 +136,7 @@ void call_wake(struct call *call, int reply)
 {
 	call->is_waiting = false;
 	call->reply = reply;
-	*timer_of(call) = world.now_ms + latency_ms(NULL);
+	*timer_of(call) = world.now_ms + latency_ms();
 }
 
 int64_t cluster_now_ms(void)
@@ -249,17 +249,21 @@ static int execute_on_map(struct map *map, const struct cluster_command *command
 
 static int execute_on_path(struct map *map, const struct cluster_command *command, int timeout_ms)
 {
-	const struct path *path = &map->paths[*command->session];
+	struct path *path = &map->paths[*command->session];
 	struct packet packet = { .command.path_id = *command->session,
 				 .origin = current->origin,
 				 .login = path->login,
 				 .is_reset = command->cdb_length == 0 };
-	const int32_t delay_ms = latency_ms(map);
+	const int32_t delay_ms = latency_ms();
 	struct sim_response response;
 
 	if (path->login == 0)
 		return -ENOTCONN;
 	memcpy(packet.command.cdb, command->cdb, SCSI_CDB_SIZE);
+	if (delay_ms == HANG_MS)
+		path->outage_step = world.step;
+	if (!(current->disks & 1U << map->array->index))
+		current->other_maps_ms += MIN_OF(delay_ms, timeout_ms);
 	cluster_sleep(MIN_OF(delay_ms, timeout_ms));
 	if (delay_ms > timeout_ms || current->error)
 		return -ETIMEDOUT;
@@ -304,7 +308,7 @@ int cluster_daemon_set_joined(const char *socket, const char *name, bool joined,
 		return fail(fault, -EOPNOTSUPP);
 	if (joined && map->storing.key != map->node->key)
 		return fail(fault, -ENOKEY);
-	cluster_sleep(latency_ms(NULL));
+	cluster_sleep(latency_ms());
 	if (!current->error || choose(2))
 		map_set_joined(map, joined);
 	return current->error ? fail(fault, current->error) : 0;

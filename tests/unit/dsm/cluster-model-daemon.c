@@ -11,7 +11,6 @@
 
 #define CHECK_INTERVAL_MS 4000 /* the default of `check-interval` */
 #define SLOW_MS 300            /* several such delays fit into each time limit of a call */
-#define HANG_MS 2500           /* longer than a call waits for one path */
 
 static void feed(struct map *map, struct dsm_caller_event event);
 
@@ -20,14 +19,12 @@ static void set_timer(struct map *map, int timer, int32_t delay_ms)
 	map->timers[timer] = delay_ms == NEVER ? NEVER : world.now_ms + delay_ms;
 }
 
-int32_t latency_ms(struct map *map)
+int32_t latency_ms(void)
 {
 	const uint32_t chance = choose(1024);
 
 	if (!world.has_faults || chance >= 24)
 		return 1 + (int32_t)(chance & 3);
-	if (map)
-		map->history.trouble_step = world.step;
 	return chance < 2 ? HANG_MS : (int32_t)choose(SLOW_MS);
 }
 
@@ -101,7 +98,7 @@ static void send_command(struct map *map)
 	if (caller->next.step == DSM_CALLER_STEP_REQUEST)
 		map->packet.origin = map->requests[0].origin;
 	map->wire = WIRE_SENT;
-	set_timer(map, TIMER_WIRE, latency_ms(map));
+	set_timer(map, TIMER_WIRE, latency_ms());
 }
 
 static void advance_wire(struct map *map)
@@ -110,7 +107,7 @@ static void advance_wire(struct map *map)
 		if (!map_execute(map, &map->packet, map->data, &map->response))
 			violation("%s has sent a command on a path that is down", map->name);
 		map->wire = WIRE_EXECUTED;
-		set_timer(map, TIMER_WIRE, latency_ms(map));
+		set_timer(map, TIMER_WIRE, latency_ms());
 		return;
 	}
 	map->wire = WIRE_IDLE;
@@ -227,7 +224,7 @@ static void feed(struct map *map, struct dsm_caller_event event)
 	map->timers[TIMER_TICK] = (int32_t)MIN_OF(caller->wake_ms, (uint64_t)NEVER);
 	if (todo & DSM_CALLER_DO_STORE) {
 		map->storing = caller->record;
-		set_timer(map, TIMER_STORE, latency_ms(NULL));
+		set_timer(map, TIMER_STORE, latency_ms());
 	}
 	if (todo & DSM_CALLER_DO_SEND)
 		send_command(map);
@@ -301,7 +298,7 @@ static void log_in(struct map *map, int path)
 
 	TRACE("%s path %d: up", map->name, path);
 	map->paths[path].login = sim_lun_login(&map->array->sim, &port);
-	map->history.trouble_step = world.step;
+	map->paths[path].outage_step = world.step;
 	reconcile(map);
 }
 
@@ -323,7 +320,6 @@ static bool disconnect(struct map *map, int index)
 	}
 	path->login = 0;
 	path->handles_io = false;
-	map->history.trouble_step = world.step;
 	return has_command;
 }
 
@@ -389,7 +385,6 @@ static void destroy_map(struct map *map)
 		set_timer(map, timer, NEVER);
 	map->wire = WIRE_IDLE;
 	map->exists = map->is_reading = false;
-	map->history.trouble_step = world.step;
 }
 
 void map_remove(struct map *map, int32_t duration_ms)
@@ -411,7 +406,7 @@ static void on_appear(struct map *map)
 
 	create_map(map);
 	for (int i = 0; i < PATHS; i++)
-		set_timer(map, TIMER_LOGIN + i, i == first ? 0 : latency_ms(map));
+		set_timer(map, TIMER_LOGIN + i, i == first ? 0 : latency_ms());
 }
 
 void map_on_timer(struct map *map, enum map_timer timer)
@@ -465,7 +460,7 @@ void node_restart_daemon(struct node *node)
 			destroy_map(map);
 			create_map(map);
 		} else if (map->exists) {
-			map_remove(map, latency_ms(map));
+			map_remove(map, latency_ms());
 		}
 	}
 }
@@ -478,7 +473,7 @@ void node_reboot(struct node *node)
 		if (map->timers[TIMER_STORE] == NEVER || choose(2))
 			map->stored = map->storing;
 		if (map->exists)
-			map_remove(map, latency_ms(map));
+			map_remove(map, latency_ms());
 		map->had_key = false;
 		map->storing = map->stored;
 	}

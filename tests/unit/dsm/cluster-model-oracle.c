@@ -8,7 +8,8 @@
  *    the loss, no cluster disk handles I/O. Nothing else requires a reboot.
  * 4. A join never ends a fence, and no call lets a fenced user of a LUN write again.
  *
- * Each exception is a function whose name starts with limit_.
+ * Each exception is a function whose name starts with limit_, and is one of the known limits in
+ * docs/explanation/reservations.md.
  */
 #include "cluster-model.h"
 
@@ -47,18 +48,16 @@ static int count_paths(const struct map *map)
 /* A fence misses a LUN that its node has never joined and has no working map for. */
 static bool limit_no_working_map(const struct call *fence, const struct map *own)
 {
-	return !(fence->disks & bit_of(own)) &&
-	       (count_paths(own) == 0 || own->history.trouble_step >= fence->origin.start_step);
+	for (const struct path *path = own->paths; path < own->paths + PATHS; path++)
+		if (path->login != 0 && path->outage_step < fence->origin.start_step)
+			return false;
+	return !(fence->disks & bit_of(own));
 }
 
 /* The maps that are no cluster disks share 5 s, so one that hangs can use up the time of the next. */
 static bool limit_other_maps_time(const struct call *fence, const struct map *own)
 {
-	for (const struct map *map = fence->node->maps; map < own; map++)
-		if (!(fence->disks & (bit_of(map) | bit_of(own))) &&
-		    map->history.trouble_step >= fence->origin.start_step)
-			return true;
-	return false;
+	return !(fence->disks & bit_of(own)) && fence->other_maps_ms >= 5000;
 }
 
 /*
@@ -78,10 +77,22 @@ static bool limit_array_lost_reservation(const struct map *victim)
 	       victim->array->release_step >= victim->history.fence_start;
 }
 
+/* A fence reserves only the cluster disks of its own node. */
+static bool limit_unreserved_other_map(const struct call *fence, const struct map *own)
+{
+	return !(fence->disks & bit_of(own)) && own->array->sim.type == SCSI_PR_TYPE_NONE;
+}
+
+/* A first join looks for the users of a declared disk only if the LUN is reserved. */
+static bool limit_declared_without_reservation(const struct map *victim)
+{
+	return victim->is_declared && victim->array->release_step >= victim->history.fence_start;
+}
+
 /* The reservation ends when its last holder leaves. A victim can then write until it sees its fence. */
 static bool limit_holder_has_left(const struct array *array)
 {
-	return array->was_left && array->sim.type == SCSI_PR_TYPE_NONE;
+	return array->was_left;
 }
 
 /* Without PREEMPT AND ABORT, only the fence that has removed the key resets the LUN. */
@@ -90,10 +101,10 @@ static bool limit_no_second_reset(const struct call *fence, const struct map *vi
 	return is_tgt(victim->array) && !(fence->preempted & bit_of(victim));
 }
 
-/* A fence cannot abort the writes of a victim that has removed its own registration. */
-static bool limit_victim_has_left(const struct map *victim)
+/* A fence cannot abort the writes of a path whose registration the victim itself has removed. */
+static bool limit_victim_has_left(struct map *victim, int path)
 {
-	return victim->history.has_left;
+	return victim->history.has_left && !path_has_key(victim, path);
 }
 
 /* A join checks that its node is a member before it registers, and a fence can come in between. */
@@ -195,8 +206,9 @@ void oracle_on_call_end(struct call *call)
 			continue;
 		victim->history.fence_start = call->origin.start_step;
 		victim->history.fence_end = world.step;
-		if (is_own_disk && !limit_no_second_reset(call, victim) &&
-		    !limit_victim_has_left(victim))
+		if (limit_unreserved_other_map(call, own))
+			own->array->release_step = world.step;
+		if (is_own_disk && !limit_no_second_reset(call, victim))
 			check_no_queued_write(victim);
 	}
 }
@@ -236,13 +248,31 @@ static void on_register(struct map *map, const struct origin *origin)
 		if (origin->kind == CALL_JOIN && disk->is_joined && was_fenced_before(origin, disk))
 			violation("a join has registered %s, although %s is fenced", map->name,
 				  disk->name);
-	if (map->has_user && !is_cluster_disk(map) && !origin->without_reboot &&
-	    was_fenced_before(origin, map))
+	if (map->has_user && !map->is_joined && !origin->without_reboot &&
+	    was_fenced_before(origin, map) && !limit_declared_without_reservation(map))
 		violation("%s was registered while its fenced user was running", map->name);
 	if (limit_registers_twice(origin, map))
 		map->history.has_lost_key = false;
 	map->history.fence_start = map->history.fence_end = 0;
 	map->history.register_step = world.step;
+	map->history.has_left = false;
+}
+
+/* Forgets the writes that no fence can abort any more, so that later ones are checked. */
+static void note_effects_of_leave(struct map *map)
+{
+	struct array *array = map->array;
+
+	for (int i = 0; i < PATHS; i++) {
+		struct sim_nexus *nexus = sim_lun_nexus(&array->sim, map->paths[i].login);
+
+		if (nexus && limit_victim_has_left(map, i))
+			nexus->accepted_writes = 0;
+	}
+	if (array->sim.type != SCSI_PR_TYPE_NONE)
+		array->was_left = false;
+	if (map->history.has_left)
+		oracle_on_unregister(array);
 }
 
 void oracle_on_change(struct map *map, const struct packet *packet)
@@ -255,16 +285,22 @@ void oracle_on_change(struct map *map, const struct packet *packet)
 	else if (action == SCSI_PR_REGISTER_AND_IGNORE && key != 0 &&
 		 packet->origin.kind != CALL_NONE)
 		on_register(map, &packet->origin);
-	map->history.has_left |= packet->origin.kind == CALL_LEAVE;
-	if (limit_holder_has_left(map->array))
-		map->array->release_step = world.step;
+	note_effects_of_leave(map);
 }
 
 void oracle_on_leave(struct map *map)
 {
-	map->array->was_left = true;
+	map->history.has_left = true;
 	map->history.key_step = 0;
 	map->history.has_lost_key = false;
+}
+
+void oracle_on_unregister(struct array *array)
+{
+	if (!array->was_reserved || array->sim.type != SCSI_PR_TYPE_NONE)
+		return;
+	array->was_left = true;
+	array->release_step = world.step;
 }
 
 void oracle_on_key_loss(struct array *array)
@@ -310,6 +346,8 @@ static void check_path(struct map *map, int path)
 
 void oracle_check(void)
 {
+	for (struct array *array = world.arrays; array < world.arrays + LUNS; array++)
+		array->was_reserved = array->sim.type != SCSI_PR_TYPE_NONE;
 	for_each_node(node) {
 		if (node->must_reboot && !node->was_preempted && !limit_unconfirmed_keys(node))
 			violation("node %u must reboot, although it has lost no key", node->id);

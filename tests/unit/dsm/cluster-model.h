@@ -19,6 +19,7 @@
 #define PATHS 2
 #define CALLS_MAX 7
 #define REQUESTS_MAX 48
+#define HANG_MS 2500 /* longer than a call waits for one path */
 #define NEVER INT32_MAX
 
 enum call_kind { CALL_NONE, CALL_JOIN, CALL_LEAVE, CALL_UNFENCE, CALL_FENCE, CALL_CHECK };
@@ -47,7 +48,8 @@ struct packet {
 struct path {
 	uint32_t login; /* 0: down */
 	bool handles_io;
-	struct packet late; /* the host has given it up, but the target may still execute it */
+	uint32_t outage_step; /* for the oracle: when it has last logged in or hung */
+	struct packet late;   /* the host has given it up, but the target may still execute it */
 };
 
 enum map_timer {
@@ -65,11 +67,10 @@ enum map_timer {
 struct map_history {
 	uint32_t key_step; /* when the cluster disk first had I/O with its key during this boot, or 0 */
 	bool has_lost_key;    /* since then */
-	bool has_left;        /* a leave has changed the LUN */
+	bool has_left;        /* and has not joined again */
 	uint32_t fence_start; /* the steps of a successful fence that still applies; 0: none */
 	uint32_t fence_end;
 	uint32_t register_step; /* of the last REGISTER that a call has requested */
-	uint32_t trouble_step;  /* when it was last missing, slow or without a path */
 };
 
 /** One node's view of one LUN. It exists even while the node has no map for the LUN. */
@@ -119,8 +120,9 @@ struct array {
 	int index;
 	struct sim_lun sim;
 	uint32_t stranger;     /* the login of a host outside the cluster; 0: none */
-	uint32_t release_step; /* when a loss of keys or a leave last ended its reservation */
-	bool was_left;         /* by any node */
+	uint32_t release_step; /* when it last lacked its reservation for an accepted reason */
+	bool was_reserved;     /* after the previous event */
+	bool was_left; /* a leave has ended the reservation, and no node has reserved since */
 };
 
 /** A process that runs one function of cluster.h. */
@@ -143,6 +145,7 @@ struct call {
 	unsigned int disks;     /* the node's cluster disks at the start */
 	unsigned int obstacles; /* the LUNs that have ruled out the fence ever since its start */
 	unsigned int preempted;
+	int32_t other_maps_ms; /* how long it has waited for maps that are not in ->disks */
 	uint32_t preempt_step; /* of its last PREEMPT, or of its start */
 };
 
@@ -199,8 +202,8 @@ void violation(const char *format, ...) __attribute__((noreturn, format(printf, 
 
 /* ---- cluster-model-daemon.c ---- */
 
-/** Returns the duration of one transfer or write. A long one counts as trouble of @map, if any. */
-int32_t latency_ms(struct map *map);
+/** Returns the duration of one transfer or write. */
+int32_t latency_ms(void);
 /** Executes a command on the LUN. Returns false if the target has closed @login. */
 bool map_execute(struct map *map, const struct packet *packet, uint8_t *data,
 		 struct sim_response *response);
@@ -242,6 +245,8 @@ void oracle_on_call_end(struct call *call);
 /** Call after the LUN has executed the PERSISTENT RESERVE OUT in @packet with GOOD status. */
 void oracle_on_change(struct map *map, const struct packet *packet);
 void oracle_on_leave(struct map *map);
+/** Call after a host has removed its own registration. */
+void oracle_on_unregister(struct array *array);
 void oracle_on_key_loss(struct array *array);
 /** Call when the daemon has learned that the LUN lacks its key. */
 void oracle_on_proof(struct map *map);

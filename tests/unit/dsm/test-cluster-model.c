@@ -225,6 +225,8 @@ static void set_foreign_key(struct array *array, uint64_t key)
 		array->stranger = sim_lun_login(sim, &port);
 	while (sim_lun_pr_out(sim, array->stranger, SCSI_PR_REGISTER_AND_IGNORE, 0, 0, key) != 0)
 		continue;
+	if (key == 0)
+		oracle_on_unregister(array);
 }
 
 static void fail_paths(struct map *map)
