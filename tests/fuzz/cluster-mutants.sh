@@ -16,6 +16,14 @@ for source in tools/lib/cluster{,-fence,-lun}.c dsm/pr/{*,caller-key/*}.c dsm/sc
 	compile "$source" "$work/${source##*/}.o" || exit 1
 done
 
+# A model that always fails would seem to detect every mutant.
+cc -o "$work/model" "$work"/*.o || exit 1
+if ! "$work/model" $schedules >"$work/baseline"; then
+	echo "not ok the unchanged code passes: $(tail -n 1 "$work/baseline")"
+	exit 1
+fi
+echo "ok the unchanged code passes"
+
 mutant() { # NAME FILE TEXT REPLACEMENT [TEXT REPLACEMENT]
 	local name="the model detects: $1" source objects=() object
 	[[ $1 == *$pattern* ]] || return
@@ -23,6 +31,7 @@ mutant() { # NAME FILE TEXT REPLACEMENT [TEXT REPLACEMENT]
 	for object in "$work"/*.o; do
 		[ "$object" = "$work/${2##*/}.o" ] || objects+=("$object")
 	done
+	[[ $source == *"${5:-}"* ]] || source='' # fails below
 	[ $# = 4 ] || source=${source/"$5"/"$6"}
 	printf '%s\n' "${source/"$3"/"$4"}" >"$work/mutant.c"
 	if [[ $source != *"$3"* ]] || ! compile "$work/mutant.c" "$work/mutant.obj" ||
