@@ -19,9 +19,9 @@ fence_succeeds() { # CASE LUN
 }
 lacks_map() { ! has_map "$@"; } # NODE LUN
 
-start_array private 3 2
+start_array private 9 2
 start_array one 5 1
-start_node a 1
+start_node a 1 '[session]' 'nop-timeout = 60s' # the session of a hanging array stays up
 start_node b 2
 for node in a b; do
 	node_log_in $node one
@@ -78,12 +78,15 @@ cluster=112233445566 node_list=2=c start_node c 2
 node_log_in c one
 join_luns c 15
 node_log_in a private
-check "node a has the LUNs of a private array" reaches a off 21 22 23
+check "node a has the LUNs of a private array" reaches a off 2{1..9}
 tgt_control=$control_private tgt_delete_lun 1 1
 fence_succeeds "deleted snapshot" 12
 check "the node of the other cluster keeps its access" writes c 15
 kill -STOP "$pid_private"
-power_timeout=8 check "a hanging private array delays the fence by at most 5 s" agent a off b
+# Without the limit of 5 s, each of the eight LUNs would take 2 s. The other 3 s are for the fence itself.
+start_ms=$(epoch_ms)
+check "the fence succeeds while a private array hangs" agent a off b
+at_most "that array delays the fence by at most 5 s" $(($(epoch_ms) - start_ms)) 8000
 kill -CONT "$pid_private"
 cannot_write "node b cannot write after that fence" b 12
 check "node b is unfenced" unfence_now b
