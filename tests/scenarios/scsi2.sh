@@ -22,6 +22,7 @@ start_node() { # NAME ID
 	check-interval = 1s
 	[map]
 	reservation = scsi2
+	marginal-failures = 0
 	CONF
 	on "$1" start_pathd
 	eval "pid_$1=\$pathd_pid"
@@ -41,6 +42,11 @@ exits() { # NAME STATUS COMMAND…
 	status=$?
 	[ $status = "$wanted" ] && ok "$name" || not_ok "$name" "exit status $status instead of $wanted: $(head -c 300 "$work/exits.out")"
 }
+cannot_write() { fatal_on_success refused "$1" "not permitted|ermission|failed" 1 on "$2" io "write -P 255 1M 4k"; } # NAME NODE
+set_path() { # PATH down|pass USABLE-PATHS
+	proxy "$1" "$2" >/dev/null
+	check "$1 $2: node a has $3 usable paths" on a wait_until 5 has_usable "$map" "$3"
+}
 read_10=28000000000000000100
 
 start_tgtd 2 || exit 1
@@ -48,7 +54,8 @@ truncate -s 64M "$work/disk"
 tgt_target 1 "$iqn"
 tgt_lun 1 1 "$work/disk"
 start_node a 1
-check "node a logs in" on a attach "${tgt_ports[@]}"
+start_proxy "${tgt_ports[@]}" || exit 1
+check "node a logs in" on a attach "${proxy_ports[@]}"
 start_node b 2
 check "node b logs in" on b attach "${tgt_ports[@]}"
 map=$(on a maps | head -1)
@@ -103,6 +110,7 @@ for round in 1 2 3 4 5; do
 	*) not_ok "race $round: exactly one node reserves" "b has the exit status $status_b"; break ;;
 	esac
 	check "race $round: only the owner has a key" on $owner has_keys $key 2
+	check "race $round: the owner writes" on $owner io "write 1M 4k"
 	fatal_on_success refused "race $round: the other node cannot write" "not permitted|ermission|failed" 1 on $other io "write 1M 4k"
 	check "race $round: the owner releases" on $owner scsi release
 done
@@ -112,9 +120,34 @@ for session in 1 2; do
 	check "the owner writes after a reconnect of session $session" on a io "write -P 102 1M 4k"
 done
 exits "after the reconnects: RESERVE on b returns RESERVATION CONFLICT" 8 on b scsi reserve
+cannot_write "after the reconnects: b cannot write" b
 check "after the reconnects: the owner releases" on a scsi release
 check "after the reconnects: b reserves" on b scsi reserve
 check "after the reconnects: b releases" on b scsi release
+
+# ---- a path stays down; in one of the two rounds, it holds the reservation ----
+
+for path in p0 p1; do
+	check "$path: a reserves" on a scsi reserve
+	set_path $path down 1
+	check "$path down: the owner writes" on a io "write -P 119 1M 4k"
+	cannot_write "$path down: b cannot write" b
+	exits "$path down: RESERVE on b returns RESERVATION CONFLICT" 8 on b scsi reserve
+	set_path $path pass 2
+	check "$path back: the owner reads its data" on a io "read -P 119 1M 4k"
+	check "$path back: the owner releases" on a scsi release
+
+	for end in "a scsi release" "a scsi reset" "b scsi reset"; do
+		check "$path, $end: a reserves" on a scsi reserve
+		set_path $path down 1
+		check "$path down: $end succeeds" on $end
+		check "$path down, $end: b reserves" on b scsi reserve
+		check "$path down, $end: b writes" on b io "write -P 136 1M 4k"
+		set_path $path pass 2
+		cannot_write "$path back, $end: a cannot write" a
+		check "$path back, $end: b releases" on b scsi release
+	done
+done
 
 # ---- cluster disks ----
 
