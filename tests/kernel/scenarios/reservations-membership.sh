@@ -26,7 +26,9 @@ check "monitor succeeds" agent monitor
 join_disk d2 b
 refused "the fence of node b fails, and names the remedy" "pr join" 1 agent off b
 equals "it has removed no key" "$(nodes_with_keys d1), $(nodes_with_keys d2)" "1 2 3, 2"
-refused "the status of node c is not OFF on node b" "ON" 0 on b agent status c
+check "node b leaves the common LUN" on b pr leave "$(lio_wwid d1)"
+refused "the status of node b is not OFF while it has a key on the other LUN" "node 2 has a key.*pr join" 1 agent status b
+join_disk d1 b
 for node in a b; do refused "monitor fails on node $node" "pr join" 1 at $node agent monitor; done
 join_disk d2 a c
 for node in a b; do check "monitor succeeds again on node $node" at $node agent monitor; done
