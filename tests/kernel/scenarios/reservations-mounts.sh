@@ -9,6 +9,14 @@ kernel_virtual_time=yes
 write_file() { dd if=/dev/zero of="/mnt/$1/file" bs=4k count=1 conv=fsync; } # DISK
 mount_new() { mkfs.ext4 -qF -E lazy_itable_init=0,lazy_journal_init=0 "$2" && mount --mkdir "$2" "/mnt/$1" && sync; } # DISK DEVICE
 shared_keys() { echo "$(nodes_with_keys plain), $(nodes_with_keys shared)"; }
+stays_out() { # CASE
+	check "$1: the map waits for a join" wait_until 6 eval 'is_state unregistered && [ "$(sessions_up)" = 2 ]'
+	nap 3 # check-interval is 1 s
+	refused "$1: a join names the mount" "may have been fenced.*/mnt/shared" 1 pr join --all
+	refused "$1: an unfence names the mount" "may have been fenced.*/mnt/shared" 1 pr unfence "$map"
+	equals "$1: node a has no key" "$(shared_keys)" "2, 2"
+	cannot_write "$1: the map fails writes" a shared
+}
 checksums() { cksum /tmp/plain.img /tmp/shared.img; }
 
 network 2
@@ -42,6 +50,16 @@ refused "an unfence is refused" "may have been fenced" 1 pr unfence
 refused "--force does not override that" "may have been fenced" 1 pr unfence --force
 equals "node a has no key" "$(shared_keys)" "2, 2"
 fatal_on_success refused "the old mount cannot write" "" 1 write_file shared
+
+printf '[map %s]\nreservation = yes\n' "$(lio_wwid shared)" >>"$work/pathd.conf"
+check "pathd.conf declares the mounted LUN" ctl reload
+stays_out "declared"
+end_pathd
+start_pathd
+stays_out "declared, after a restart"
+end_pathd
+start_a
+check "the LUN is no longer declared" wait_until 6 eval 'is_state off && has_active "$map" 2'
 umount /mnt/shared
 settle
 exits "the unmounted LUN can be joined" 0 pr join "$map"
