@@ -5,6 +5,7 @@ kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
+is_reserved() { grep Exclusive "$lio/core/fileio_0/one/pr/res_pr_type"; }
 leave_without_path() { # CASE K
 	fault refuse on "$2"
 	check "$1: one path fails" wait_until 6 has_active "$map" 1
@@ -65,4 +66,15 @@ start_a 'type = write-exclusive-registrants'
 join_disk one b a
 equals "node a holds the reservation" "$(pr_field holder)" aabbccccbbaa0001
 leave_without_path "single holder" "$(grep -oP 'Portal Group Tag: \K\d+' "$lio/core/fileio_0/one/pr/res_pr_holder_tg_port")"
+
+# ---- the holder leaves the cluster, which ends the reservation ----
+
+settle
+check "the holder leaves" pr leave "$map"
+check "the LUN has no reservation" eval '! is_reserved'
+refused "monitor fails while node a is listed" "any host can write until node 1" 1 on b agent monitor
+node_list=2=b write_node_list "$work/b"
+check "monitor succeeds once node a is not listed" on b agent monitor
+check "monitor has restored the reservation" is_reserved
+cannot_write "node a cannot write" a one
 end_node b
