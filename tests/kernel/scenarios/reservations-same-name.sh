@@ -16,9 +16,13 @@ start_a
 attach
 join_disk one a b
 
-if agent off b >&2; then
-	cannot_write "node b cannot write after a successful fence" b one
-else
-	ok "the fence fails"
-fi
+# The daemon of node b must not react during the fence.
+kill -STOP "$pid_b"
+check "the fence succeeds" agent off b
+equals "only node a has a key" "$(nodes_with_keys)" 1
+kill -CONT "$pid_b"
+cannot_write "node b cannot write" b one
+exits "node b must reboot" 3 on b pr unfence
+expected_failure "LIO revokes the access of all hosts with the victim's initiator name" 'Invalid exchange' \
+	check "node a can write" write_to one
 end_node b
