@@ -2,7 +2,10 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Upgrades a cluster with an arbiter from an earlier commit (build_previous in tests/lib/build.sh), on LIO with
 # explicit ACLs. Nodes a and e are members. Node b was fenced and has rebooted, node c was fenced and must
-# reboot, and node d is fenced while it has no daemon. Usage: upgrade-nodes.sh COMMIT
+# reboot, and node d is fenced while it has no daemon. The upgrade sets `aptpl = yes`.
+# With an option, LIO has no ACLs, the upgrade sets `aptpl = no`, and the only nodes are e and a, which uses the
+# kernel data plane. Node a is fenced under writes, before its old daemon stops (--fenced) or after that (--stopped).
+# Usage: upgrade-nodes.sh COMMIT [--fenced|--stopped]
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
@@ -13,10 +16,11 @@ if [ ! -x "$old/pathd/pathd" ]; then
 	exit
 fi
 traffic_iops=4
-node_list=1=a,2=b,3=c,4=d,5=e
+variant=${2:-} node_list=1=a,2=b,3=c,4=d,5=e others=(b c d e)
+[ -z "$variant" ] || node_list=1=a,5=e others=(e)
 declare -A id=([a]=1 [b]=2 [c]=3 [d]=4 [e]=5)
 # The configuration keeps its obsolete lines. Only it makes the arbiter a cluster disk.
-settings=('use = yes' "arbiter = $(lio_wwid a1)" 'abort = reset' 'aptpl = yes')
+settings=('use = yes' "arbiter = $(lio_wwid a1)" 'abort = reset')
 
 from() { local scenario_build=$1 && "${@:2}"; } # BUILD COMMAND…: uses the programs of that build
 # Loads the APTPL records that LIO has saved, as targetcli does.
@@ -36,6 +40,7 @@ array_start() {
 	done
 	lio_target "$iqn" 2 a1 one
 	for k in 1 2; do
+		[ -z "$variant" ] || break
 		lio_set $k attrib/generate_node_acls 0
 		for node in "${!id[@]}"; do
 			for lun in 0 1; do
@@ -49,8 +54,10 @@ array_start() {
 array_stop() {
 	local k
 	for k in 1 2; do fault refuse on $k && fault disabled on $k; done
-	rm "$lio"/iscsi/*/tpgt_*/acls/*/lun_*/lun
-	rmdir "$lio"/iscsi/*/tpgt_*/acls/*/lun_* "$lio"/iscsi/*/tpgt_*/acls/*
+	if [ -z "$variant" ]; then
+		rm "$lio"/iscsi/*/tpgt_*/acls/*/lun_*/lun
+		rmdir "$lio"/iscsi/*/tpgt_*/acls/*/lun_* "$lio"/iscsi/*/tpgt_*/acls/*
+	fi
 	lio_end
 }
 resume_node() { # NODE: starts a stopped node without a reboot
@@ -71,6 +78,18 @@ kernel_state() {
 	cat /sys/block/dm-*/{dev,dm/name,dm/uuid}
 	echo /sys/class/iscsi_session/*
 }
+set_aptpl() { echo "aptpl = $1" >>"$work/pathd.conf"; } # yes|no
+aptpl_bits() { awk '{ print $NF }' "$lio"/core/fileio_0/{a1,one}/pr/res_aptpl_active | xargs; }
+has_aptpl_bits() { [ "$(aptpl_bits)" = "$*" ] || { aptpl_bits; false; }; }
+drops() { ctl session list --json | jq '[.sessions[].drops] | add'; }
+reconnect() { # K: a session of node a
+	local before
+	before=$(drops)
+	fault refuse on "$1"
+	check "session $1 of node a fails" wait_until 6 eval '[ "$(drops)" -gt "$before" ]'
+	fault refuse off "$1"
+	check "session $1 of node a logs in again" wait_until 6 eval '[ "$(sessions_up)" = 2 ]'
+}
 watchdog() { pr verify --quick --all; } # the command of pathd_check, which reboots at status 3
 # Runs the check of the Debian package against the daemon of node a.
 preinst() { # CONFIGURATION [SED-COMMAND]
@@ -80,22 +99,77 @@ preinst() { # CONFIGURATION [SED-COMMAND]
 stays_out() { # NODE STATE
 	local keys
 	keys=$(all_keys)
-	check "node $1 logs in" on "$1" wait_until 6 eval '[ "$(sessions_up)" = 2 ]'
+	check "node $1 logs in" at "$1" wait_until 6 eval '[ "$(sessions_up)" = 2 ]'
 	check "node $1 is $2" all_are "$1" "$2"
-	refused "pr join fails on node $1" 'unfence|reboot|no key' "$([ "$2" = fenced ] && echo 3 || echo 4)" on "$1" pr join --all
+	refused "pr join fails on node $1" 'unfence|reboot|no key' "$([ "$2" = fenced ] && echo 3 || echo 4)" at "$1" pr join --all
 	cannot_write "node $1 cannot write to the arbiter" "$1" a1
 	cannot_write "node $1 cannot write to the other LUN" "$1" one
 	equals "node $1 has registered no key" "$(all_keys)" "$keys"
 }
 must_reboot() { # NODE
 	stays_out "$1" fenced
-	exits "the watchdog reboots node $1" 3 on "$1" watchdog
-	refused "node $1 refuses an unfence before a reboot" 'must reboot' 3 on "$1" pr unfence
+	exits "the watchdog reboots node $1" 3 at "$1" watchdog
+	refused "node $1 refuses an unfence before a reboot" 'must reboot' 3 at "$1" pr unfence
 }
 returns() { # NODE
-	check "node $1 is unfenced" on "$1" agent on "$1"
-	check "node $1 can write" on "$1" write_to one
-	check "the watchdog accepts node $1" on "$1" watchdog
+	check "node $1 is unfenced" at "$1" agent on "$1"
+	check "node $1 can write" at "$1" wait_until 3 write_to one
+	check "the watchdog accepts node $1" at "$1" watchdog
+}
+# Writes changing data until the file $work/stop exists, whatever the result.
+keep_writing() {
+	until [ -e "$work/stop" ]; do
+		dd if=/dev/urandom "of=/dev/mapper/$map" bs=4k count=1 oflag=direct conv=notrunc,nocreat
+		sleep 0.5
+	done
+}
+checksum() { head -c 4k /tmp/one.img | cksum; }
+upgrade_fenced_kernel_node() {
+	local kernel_before data writer disk
+	data=$(checksum)
+	spawn writer.log keep_writing
+	writer=$spawned
+	check "node a is writing" wait_until 3 eval '[ "$(checksum)" != "$data" ]'
+	[ "$variant" = --fenced ] || end_pathd
+	check "node e fences node a" on e agent off a
+	data=$(checksum) kernel_before=$(kernel_state)
+	if [ "$variant" = --fenced ]; then
+		check "node a notices the fence" all_are a fenced
+		end_pathd
+	fi
+	nap 2
+	for node in a e; do at $node set_aptpl no; done
+	scenario_build=$new
+	start_pathd
+	must_reboot a
+	equals "the maps and sessions of node a are unchanged" "$(kernel_state)" "$kernel_before"
+	reconnect 1
+	stays_out a fenced
+	for disk in $(disks_of); do
+		fatal_on_success refused "node a cannot write to $disk" "exchange" 1 \
+			dd if=/dev/urandom "of=/dev/$disk" bs=4k count=1 oflag=direct conv=notrunc,nocreat
+	done
+	touch "$work/stop"
+	wait "$writer"
+	intact equals "no write has reached the LUN since the fence" "$(checksum)" "$data"
+}
+# LIO would hide a preserved key of node e, and restore it at the next login.
+fence_dead_node_without_aptpl() {
+	restart_node e
+	check "node e is still joined" all_are e joined
+	check "the upgrade of a member clears APTPL" wait_until 3 has_aptpl_bits Disabled Disabled
+	settle
+	for node in a e; do power_off $node; done
+	array_stop
+	array_start
+	boot_node a
+	check "node a waits for an unfence" all_are a unregistered
+	returns a
+	check "node a fences the dead node e" agent off e
+	boot_node e
+	stays_out e unregistered
+	equals "only node a has keys" "$(all_keys)" "1, 1"
+	end_node e
 }
 
 network 2
@@ -107,14 +181,20 @@ array_start
 scenario_build=$old
 start_a "${settings[@]}"
 attach
-for node in b c d e; do
+for node in "${others[@]}"; do
 	start_node $node "${id[$node]}" "${settings[@]}"
 	on $node attach
 done
 check "node a joins the other LUN" wait_until 6 pr join "$(lio_wwid one)"
-for node in a b c d e; do check "node $node joins" all_are $node joined || exit; done
+for node in a "${others[@]}"; do check "node $node joins" all_are $node joined || exit; done
 check "node a has its map" wait_until 6 find_map_of one 2 || exit
 settle
+check "only the arbiter has APTPL" has_aptpl_bits Activated Disabled
+if [ -n "$variant" ]; then
+	upgrade_fenced_kernel_node
+	fence_dead_node_without_aptpl
+	exit
+fi
 check "node a starts its I/O" start_traffic 900
 
 for node in b c; do
@@ -128,6 +208,7 @@ check "node d is fenced while it has no daemon" agent off d
 equals "only the members have keys" "$(all_keys)" "1 5, 1 5"
 
 refused "the package requires a value for aptpl" 'aptpl = no' 1 preinst /dev/null 's,/run/pathd/run-state,/dev/null,'
+for node in a "${others[@]}"; do at $node set_aptpl yes; done
 check "with a value, it accepts the upgrade" preinst "$work/pathd.conf"
 # A package upgrade does not always restart the daemon.
 check "the new watchdog command accepts an old member" from "$new" watchdog
@@ -150,13 +231,14 @@ check "the I/O of node a continues" io_completes
 check "node e can write" on e write_to one
 equals "the maps and sessions of node a are unchanged" "$(kernel_state)" "$kernel_before"
 equals "all registrations are unchanged" "$(registered_ports)" "$ports_before"
+check "the upgrade sets APTPL on both LUNs" wait_until 3 has_aptpl_bits Activated Activated
 
 # ---- the array restarts after a reconnect, and only converted keys exist ----
 
 power_off e
-fault reset on 1
-check "a session of node a reconnects" wait_until 6 eval 'io_completes && has_active "$map" 2 && has_registered 2'
-fault reset off 1
+reconnect 1
+check "node a uses both paths again" wait_until 6 eval 'io_completes && has_active "$map" 2 && has_registered 2'
+check "APTPL survives the reconnect" has_aptpl_bits Activated Activated
 array_stop
 array_start
 check "the I/O continues after a restart of the array" wait_until 6 eval 'has_active "$map" 2 && io_completes'
