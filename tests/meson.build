@@ -1,10 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 if get_option('unit-tests')
-  subdir('unit/base')
-  subdir('unit/initiator')
-  subdir('unit/dsm')
-  subdir('unit/policies')
-  subdir('unit/pathd')
+  subdir('unit')
 endif
 subdir('engine')
 subdir('kernel')

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * The disposition table. The first match wins, so specific rules precede general ones.
- * tests/unit/dsm/test-verdict.c has a test case for every rule.
+ * tests/unit/dsm/errors/test-rules.c has a test case for every rule.
  *
  * Only an error about the request itself ends with CALLER. If another path or a later attempt may
  * succeed, the rule ends with FAIL_PATH, and the no-path policy decides when the request fails.

@@ -9,10 +9,10 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 compile() { # SOURCE OBJECT
-	cc -O2 -w -D_GNU_SOURCE -Iinclude -Idsm -Itools -Itools/lib -c "$1" -o "$2"
+	cc -O2 -w -D_GNU_SOURCE -Iinclude -Idsm -Itools -Itools/lib -Itests -c "$1" -o "$2"
 }
 for source in tools/lib/cluster{,-fence,-lun}.c dsm/pr/{*,caller-key/*}.c dsm/scsi/cdb.c \
-	tests/unit/dsm/{cluster-model-*,test-cluster-model,sim-*}.c; do
+	tests/unit/tools/lib/{cluster-model-*,test-cluster-model}.c tests/unit/dsm/pr/sim-*.c; do
 	compile "$source" "$work/${source##*/}.o" || exit 1
 done
 

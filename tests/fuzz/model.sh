@@ -3,4 +3,4 @@
 # Runs a model checker on more schedules than its unit test does.
 # Usage: model.sh cluster|caller-key BUILD SCHEDULES
 set -o pipefail
-"$2/tests/unit/dsm/test-dsm-$1-model" "$3" | sed -E 's/^(ok|not ok) [0-9]+ - /\1 /'
+"$2/tests/unit/test-$1-model" "$3" | sed -E 's/^(ok|not ok) [0-9]+ - /\1 /'

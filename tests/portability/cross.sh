@@ -38,6 +38,6 @@ run_tests() { meson test -C "$root/build" --num-processes 1 --print-errorlogs --
 step "download the libraries" unpack_root "$root" bookworm "$architecture" "${libraries[@]}" libgcc-12-dev || exit
 [ -f "$root/build/build.ninja" ] || step "configure the build" configure || exit
 step "the tests of the pure libraries pass" run_tests --suite base --suite initiator --suite dsm --suite policies
-step "the tests of the engine's buffers pass" run_tests buffers
+step "the tests of the engine's buffers pass" run_tests test-buffers
 # The compiler finds format strings, shifts and constants that assume 64 bits.
 [ "$architecture" != armhf ] || step "the daemon and pathctl build without a warning" ninja -C "$root/build" -j 1 -k 0 pathd/pathd tools/pathctl

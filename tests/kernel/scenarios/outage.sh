@@ -85,7 +85,7 @@ check "no-path is set to 2 s" ctl map set "$map" --no-path 2s
 before=$(epoch_ms)
 all refuse on
 check "timeout: I/O fails" read_fails
-at_least "timeout: I/O does not fail early (ms)" $(($(epoch_ms) - before)) 1990 # test-maps.c checks the exact time
+at_least "timeout: I/O does not fail early (ms)" $(($(epoch_ms) - before)) 1990 # test-dm.c checks the exact time
 check "timeout: later I/O also fails" read_fails
 equals "timeout: queue_if_no_path is cleared" "$(dmsetup table "$map" | grep -c queue_if_no_path)" 0
 all refuse off

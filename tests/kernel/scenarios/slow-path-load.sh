@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Under load, the status names a path with a high latency, a low bandwidth or packet loss, but not a
-# saturated one. tests/unit/dsm/test-slow-path-load.c has more policies and loads.
+# saturated one. tests/unit/dsm/path/test-slow-path-load.c has more policies and loads.
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 

@@ -92,7 +92,7 @@ static struct fixture *alloc_fixture(void)
 	fixture->config->session.login_timeout_ms = 1000;
 	/* The verification would add to the logins that many tests count. */
 	fixture->config->session.shared_portals = CONFIG_SHARED_PORTALS_YES;
-	/* test-manager-minimum-wait.c has the unverified targets. */
+	/* test-write-drain-minimum-wait.c has the unverified targets. */
 	fixture->config->map.quirks = 1U << DSM_QUIRK_DRAINS_AT_BARRIER;
 	return fixture;
 }
