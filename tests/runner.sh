@@ -83,6 +83,13 @@ equals "--all selects the same tests on every day" "$(selected_on_day 0 --all)" 
 equals "--daily selects another part of the long tier on each day" \
 	"$(selected_on_day 0 --daily), $(selected_on_day 1 --daily)" "long/broken/crashes, long/working/lasts"
 
+mkdir -p "$tree"/{,tests/unit/}pathd/{maps/{luns,paths},store}
+touch "$tree"/pathd/{maps/luns/scan.c,store/store.c} "$tree"/tests/unit/pathd/maps/{test-maps.c,luns/test-luns.c,paths/test-path.c}
+equals "a source file selects the unit tests of its directory and of those above it" \
+	"$("$tree/tests/run" --list "$tree/pathd/maps/luns/scan.c" | xargs)" "unit/test-luns unit/test-maps"
+equals "a unit test selects itself" "$("$tree/tests/run" --list "$tree/tests/unit/pathd/maps/luns/test-luns.c")" unit/test-luns
+refused "a source file without unit tests is an error" "has no test" 2 "$tree/tests/run" "$tree/pathd/store/store.c"
+
 [ "$(id -u)" != 0 ] || equals "a script has its own namespaces" "$(run isolated)" "0 1 passed, 0 failed, 0 skipped"
 echo 'error(' >>"$tree/meson.build"
 equals "a build that fails is a failure" "$(run passes)" "1 0 passed, 1 failed, 0 skipped"

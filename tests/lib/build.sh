@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The builds that the tests run on: build_NAME creates or updates $build/NAME. Warnings are errors.
 # The caller sets $source and $build, and coverage=yes for builds that count the executed lines.
-# With needs_whole_dev_build=no, build_dev compiles only what the default tier runs.
+# With dev_targets=basic, build_dev compiles only what the default tier runs, and with "named" only $unit_programs.
 
 configure() { # NAME MESON-OPTION...
 	local options=(-Dwerror=true -Dbuildtype=plain)
@@ -22,11 +22,11 @@ sanitizers=("-Db_sanitize=address,undefined" -Db_lundef=false -Dc_args=-g1)
 build_dev() {
 	# mold links the many test programs in less than half the time.
 	CC_LD=$(command -v mold >/dev/null && echo mold || echo bfd) configure dev -Doptimization=0 "${sanitizers[@]}" || return
-	if [ "${needs_whole_dev_build:-yes}" = yes ]; then
-		compile dev
-	else
-		compile dev $(basic_dev_targets)
-	fi
+	case ${dev_targets:-all} in
+	all) compile dev ;;
+	basic) compile dev $(basic_dev_targets) ;;
+	named) compile dev "${unit_programs[@]/#/tests/unit/}" ;;
+	esac
 }
 # Omits the fuzzers, the model checkers, the benchmarks, and the programs that run only from the release build.
 basic_dev_targets() {

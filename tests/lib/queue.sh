@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Runs tests through `meson test` and adds up their results, for tests/run, which sets $source, $build and $logs.
+# Runs tests through `meson test` and adds up their results, for tests/run, which sets $source, $build, $logs
+# and $unit_programs.
 # tests/lib/run-one describes the result lines that this file reads.
 
 passed=0 failed=0 skipped=0 flaky=() expected=() rounds=0
@@ -31,19 +32,24 @@ run_queue() { # QUEUE JOBS ROWS
 }
 
 run_queues() { # WITH-UNIT-TESTS ROWS
-	local suites=(--suite unit)
-	[ "$1" != quick ] || suites+=(--no-suite model)
+	local selection=(--suite unit)
+	[ "$1" != quick ] || selection+=(--no-suite model)
+	[ "$1" != named ] || selection=("${unit_programs[@]}")
 	run_queue guest "$guest_jobs" "$2" &
 	run_queue host "$host_jobs" "$2" &
 	# One queue alone leaves the CPUs partly idle, so the unit tests replace the queue that finishes first.
 	wait -n
 	if [ "$1" != no ]; then
-		meson_test dev unit "$(nproc)" "${suites[@]}" --timeout-multiplier 5 --wrapper "'$source/tests/lib/run-one' --unit"
+		meson_test dev unit "$(nproc)" "${selection[@]}" --timeout-multiplier 5 --wrapper "'$source/tests/lib/run-one' --unit"
 	fi
 	wait
 }
 
 unit_test_names() { # WITH-UNIT-TESTS
+	if [ "$1" = named ]; then
+		printf 'unit/%s\n' "${unit_programs[@]}"
+		return
+	fi
 	meson introspect "$build/dev" --tests | jq -r --arg which "$1" '.[] | select(any(.suite[]; endswith(":unit"))) |
 		select($which != "quick" or all(.suite[]; endswith(":model") | not)) | "unit/" + (.cmd[0] | sub(".*/"; ""))'
 }
