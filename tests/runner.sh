@@ -87,6 +87,8 @@ mkdir -p "$tree"/{,tests/unit/}pathd/{maps/{luns,paths},store}
 touch "$tree"/pathd/{maps/luns/scan.c,store/store.c} "$tree"/tests/unit/pathd/maps/{test-maps.c,luns/test-luns.c,paths/test-path.c}
 equals "a source file selects the unit tests of its directory and of those above it" \
 	"$("$tree/tests/run" --list "$tree/pathd/maps/luns/scan.c" | xargs)" "unit/test-luns unit/test-maps"
+equals "a source directory also selects those of its subdirectories" \
+	"$("$tree/tests/run" --list pathd/maps | xargs)" "unit/test-luns unit/test-maps unit/test-path"
 equals "a unit test selects itself" "$("$tree/tests/run" --list "$tree/tests/unit/pathd/maps/luns/test-luns.c")" unit/test-luns
 refused "a source file without unit tests is an error" "has no test" 2 "$tree/tests/run" "$tree/pathd/store/store.c"
 

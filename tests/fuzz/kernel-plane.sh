@@ -4,7 +4,7 @@
 # Usage: kernel-plane.sh BUILD FIRST-SEED COUNT
 . "$(dirname "$0")/lib.sh"
 
-program=$1/tests/unit/pathd/kernel/simulation/simulate-kernel
+program=$1/tests/unit/test-kernel-simulation
 for seed in 1652 1740 1750 2236; do
 	check "seed $seed passes" "$program" $seed
 done

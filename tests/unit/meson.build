@@ -203,6 +203,20 @@ unit_tests = {
     'deps' : [kernel_glue_dep, dm_maps_dep, virtual_time_dep],
     'sources' : files('pathd/kernel/kernel-fixture.c'),
   },
+  # The linker takes a file from the libraries only if the simulation does not define its functions.
+  'pathd/kernel/test-kernel-simulation' : {
+    'deps' : [kernel_glue_dep, kernel_sessions_dep, dm_maps_dep, virtual_time_dep],
+    'sources' : files(
+      'pathd/kernel/simulation/fake-dm.c',
+      'pathd/kernel/simulation/fake-netlink.c',
+      'pathd/kernel/simulation/fake-scsi.c',
+      'pathd/kernel/simulation/links.c',
+      'pathd/kernel/simulation/manager.c',
+      'pathd/kernel/simulation/requests.c',
+      'pathd/kernel/simulation/rules.c',
+      'pathd/kernel/simulation/stubs.c',
+    ),
+  },
   'pathd/kernel/test-kernel-table' : {'deps' : [kernel_glue_dep]},
   'pathd/kernel/test-uevent' : {'deps' : [disks_dep]},
   'pathd/kernel/dm/test-dm' : {'deps' : [dm_maps_dep, virtual_time_dep]},
@@ -359,5 +373,3 @@ test(
   executable('test-digest-portable', files('../../initiator/digest.c', 'initiator/test-digest.c'), dependencies : unit_dep),
   suite : ['unit', 'initiator'],
 )
-
-subdir('pathd/kernel/simulation')

@@ -3,7 +3,6 @@
  * A simulation of the kernel data plane with one map. The real pathd/kernel/kernel*.c, the map
  * reconciler with its threads, and netlink/watch.c run in virtual time between these files:
  *
- *   main.c        selects the host and the events from the seed, and advances the time
  *   manager.c     a minimal manager above the data plane
  *   fake-*.c      replace the code below the data plane that makes system calls
  *   stubs.c       replaces the rest of that code, which has no effect on requests
@@ -11,6 +10,7 @@
  *   requests.c    what dm-multipath does with requests
  *   rules.c       what must hold
  *
+ * ../test-kernel-simulation.c selects the host and the events from the seed, and advances the time.
  * Only one thread runs at a time, so the shared state needs no lock.
  */
 #pragma once
@@ -101,7 +101,7 @@ static inline bool link_works(const struct link *link)
 	return link->state == LINK_RUNNING && link->fault == FAULT_NONE;
 }
 
-/* main.c */
+/* ../test-kernel-simulation.c */
 uint64_t now_ms(void);
 /** Returns a number from @least to @most that depends only on the seed. */
 uint64_t pick(uint64_t least, uint64_t most);

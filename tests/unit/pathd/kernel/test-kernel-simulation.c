@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Usage: simulate-kernel FIRST-SEED [COUNT]
+ * Usage: test-kernel-simulation [FIRST-SEED [COUNT]]
  *
  * Each seed selects a host, and 40 s of faults, policy changes and restarts. The program prints each
  * seed that breaks a rule. SIMULATION_LOG=1 adds every step, and the debug log of the data plane.
  */
-#include "simulation.h"
+#include "simulation/simulation.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -15,6 +15,7 @@
 #include "util/log.h"
 #include "util/timer.h"
 
+#define DEFAULT_SEEDS 40
 #define SETUP_MS 2000 /* the first daemon creates the map */
 #define FAULTS_MS 40000
 #define BRIEF_FAULT_MAX_MS 3000
@@ -247,21 +248,24 @@ static bool seed_passes(void)
 
 int main(int argc, char **argv)
 {
-	unsigned int count, failures = 0;
+	unsigned int count = DEFAULT_SEEDS, failures = 0;
 
-	if (argc < 2 || argc > 3) {
-		fprintf(stderr, "Usage: simulate-kernel FIRST-SEED [COUNT]\n");
+	if (argc > 3) {
+		fprintf(stderr, "Usage: test-kernel-simulation [FIRST-SEED [COUNT]]\n");
 		return 2;
 	}
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	seed = (unsigned int)strtoul(argv[1], NULL, 10);
-	count = argc == 3 ? (unsigned int)strtoul(argv[2], NULL, 10) : 1;
+	seed = argc > 1 ? (unsigned int)strtoul(argv[1], NULL, 10) : 1;
+	if (argc > 1)
+		count = argc == 3 ? (unsigned int)strtoul(argv[2], NULL, 10) : 1;
 	for (unsigned int i = 0; i < count; i++, seed++) {
 		if (seed_passes())
 			continue;
-		printf("seed %u has failed\n", seed);
+		printf("# seed %u has failed; repeat it with: SIMULATION_LOG=1 %s %u\n", seed,
+		       argv[0], seed);
 		failures++;
 	}
-	printf("%u of %u seeds have passed\n", count - failures, count);
+	printf("%s 1 - %u of %u seeds keep the rules\n", failures > 0 ? "not ok" : "ok",
+	       count - failures, count);
 	return failures > 0;
 }
