@@ -42,7 +42,7 @@ static enum result classify(const struct dsm_caller *caller, const struct dsm_ou
 		return RESULT_NOT_EXECUTED;
 	if (sense->key == SCSI_KEY_UNIT_ATTENTION)
 		return RESULT_ATTENTION;
-	/* ASC 25h: the LUN is not mapped to this path, which says nothing about its keys. */
+	/* ASC 25h: the LUN is not mapped to this path, so its keys are unknown. */
 	if (sense->key == SCSI_KEY_ILLEGAL_REQUEST)
 		return sense->asc == 0x25 ? RESULT_NOT_EXECUTED : RESULT_ILLEGAL;
 	if (caller->config.registers_despite_error && caller_is_register(&caller->next.request) &&

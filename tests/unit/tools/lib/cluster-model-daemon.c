@@ -173,7 +173,7 @@ static void save_response(struct map *map, const struct dsm_caller_event *event)
 	if (request->dsm.kind == DSM_CALLER_IN && request->dsm.action == SCSI_PR_READ_KEYS &&
 	    scsi_pr_keys_decode(event->data, event->data_length, &keys) == 0 &&
 	    scsi_pr_keys_count(&keys, event->data, map->node->key) == 0)
-		oracle_on_proof(map);
+		oracle_on_loss_seen(map);
 	if (!call || !call->is_waiting)
 		return;
 	call->reply = call_reply_of(&map->response);
@@ -214,7 +214,7 @@ static void feed(struct map *map, struct dsm_caller_event event)
 	todo = dsm_caller_handle(caller, &event);
 	if (todo & DSM_CALLER_DO_LOST) {
 		TRACE("%s: the daemon drops its key", map->name);
-		oracle_on_proof(map);
+		oracle_on_loss_seen(map);
 	}
 	if (todo & DSM_CALLER_DO_SAVE)
 		save_response(map, &event);
@@ -349,7 +349,7 @@ static void execute_late(struct map *map, const struct packet *late)
 	sim_lun_logout(&map->array->sim, late->login);
 }
 
-/* A write with a key stays in the LUN's queue until a fence ends it. */
+/* A write with a key stays in the LUN's queue until a fence aborts it. */
 void map_write(struct map *map, int path)
 {
 	static const uint8_t cdb[SCSI_CDB_SIZE] = { SCSI_WRITE_10 };
@@ -486,7 +486,7 @@ void array_restart(struct array *array)
 	TRACE("LUN %c restarts, and %s its keys", 'a' + array->index,
 	      array->sim.aptpl ? "keeps" : "loses");
 	sim_lun_power_cycle(&array->sim);
-	array->stranger = 0;
+	array->outside_host = 0;
 	if (!array->sim.aptpl)
 		oracle_on_key_loss(array);
 	for_each_node(node)

@@ -4,7 +4,7 @@
  *
  * 1. After a successful fence, the victim has no queued write, and cannot write until its unfence.
  * 2. A fence removes no key if something has ruled out its success ever since its start.
- * 3. A cluster disk that has lost a key cannot write until a reboot. When the daemon has proof of
+ * 3. A cluster disk that has lost a key cannot write until a reboot. When the daemon has evidence of
  *    the loss, no cluster disk handles I/O. Nothing else requires a reboot.
  * 4. A join never ends a fence, and no call lets a fenced user of a LUN write again.
  *
@@ -70,7 +70,7 @@ static bool limit_registers_during_fence(const struct call *fence, const struct 
 	       (fence->disks & bit_of(victim) ? fence->preempt_step : fence->origin.start_step);
 }
 
-/* Only the reservation locks out a node that has not joined the LUN. A loss of all keys ends it. */
+/* Only the reservation locks out a node that has not joined the LUN. A loss of all keys removes it. */
 static bool limit_array_lost_reservation(const struct map *victim)
 {
 	return !is_cluster_disk(victim) &&
@@ -136,7 +136,7 @@ bool limit_unconfirmed_keys(const struct node *node)
 	return false;
 }
 
-/* On such a target, the key of an interrupted first join cannot be told from that of another host. */
+/* On such a target, the key of an interrupted first join looks like that of another host. */
 bool limit_interrupted_join(const struct node *node)
 {
 	for (const struct map *map = node->maps; map < node->maps + LUNS; map++)
@@ -310,7 +310,7 @@ void oracle_on_key_loss(struct array *array)
 		note_loss(&node->maps[array->index]);
 }
 
-void oracle_on_proof(struct map *map)
+void oracle_on_loss_seen(struct map *map)
 {
 	map->node->has_seen_loss |= map->history.has_lost_key;
 }

@@ -24,7 +24,7 @@
 
 enum call_kind { CALL_NONE, CALL_JOIN, CALL_LEAVE, CALL_UNFENCE, CALL_FENCE, CALL_CHECK };
 
-/** Identifies a call in its commands, which may reach a LUN after the call has ended. */
+/** Identifies a call in its commands, which may reach a LUN after the call has returned. */
 struct origin {
 	enum call_kind kind; /* CALL_NONE: the daemon itself */
 	uint32_t start_step; /* unique */
@@ -37,7 +37,7 @@ struct request {
 	bool ends_periodic_read;
 };
 
-/** A command of the caller's key on its way to the LUN. */
+/** A command of the caller's key that is in flight. */
 struct packet {
 	struct dsm_reservation_command command;
 	struct origin origin;
@@ -110,7 +110,7 @@ struct node {
 	uint64_t key;
 	bool must_reboot;    /* in the run state */
 	bool was_preempted;  /* for the oracle: any LUN has lost its key during this boot */
-	bool has_seen_loss;  /* for the oracle: the daemon has received proof of ->has_lost_key */
+	bool has_seen_loss;  /* for the oracle: the daemon has seen evidence of ->has_lost_key */
 	uint8_t order[LUNS]; /* in which the daemon lists its maps */
 	struct map maps[LUNS];
 };
@@ -119,10 +119,10 @@ struct node {
 struct array {
 	int index;
 	struct sim_lun sim;
-	uint32_t stranger;     /* the login of a host outside the cluster; 0: none */
+	uint32_t outside_host; /* the login of a host outside the cluster; 0: none */
 	uint32_t release_step; /* when it last lacked its reservation for an accepted reason */
 	bool was_reserved;     /* after the previous event */
-	bool was_left; /* a leave has ended the reservation, and no node has reserved since */
+	bool was_left; /* a leave has removed the reservation, and no node has reserved since */
 };
 
 /** A process that runs one function of cluster.h. */
@@ -227,7 +227,7 @@ struct call *call_start(const struct call *wanted);
 void call_resume(struct call *call);
 /** Makes the process end without sending anything else. Its queued request remains. */
 void call_kill(struct call *call);
-/** Returns the call of @origin, or NULL if it has ended. */
+/** Returns the call of @origin, or NULL if it has returned. */
 struct call *call_of(const struct origin *origin);
 /** Returns what cluster_daemon_execute() returns for @response. */
 int call_reply_of(const struct sim_response *response);
@@ -249,7 +249,7 @@ void oracle_on_leave(struct map *map);
 void oracle_on_unregister(struct array *array);
 void oracle_on_key_loss(struct array *array);
 /** Call when the daemon has learned that the LUN lacks its key. */
-void oracle_on_proof(struct map *map);
+void oracle_on_loss_seen(struct map *map);
 /** Call after a reboot, or its waiver. */
 void oracle_forget_keys(struct node *node);
 /** Call after each event. */

@@ -5,7 +5,7 @@
  * guarantees. This file checks two more:
  *
  * - If the nodes have the same cluster disks, their fences leave one node with all its keys.
- * - When the faults have ended, an unfence restores each node, after a reboot if it has lost a key.
+ * - When the faults have stopped, an unfence restores each node, after a reboot if it has lost a key.
  *
  * In a trace, "2b" is the map of node 2 for LUN b.
  * Usage: test-cluster-model [SCHEDULES [FIRST-SEED]], or "seed SEED" to trace one schedule.
@@ -217,13 +217,14 @@ static void start_unfence(struct node *node)
 
 static void set_foreign_key(struct array *array, uint64_t key)
 {
-	static const struct sim_port port = { "iqn.stranger", 1, 1 };
+	static const struct sim_port port = { "iqn.outside", 1, 1 };
 	struct sim_lun *sim = &array->sim;
 
 	TRACE("LUN %c: another cluster %s", 'a' + array->index, key ? "registers" : "unregisters");
-	if (array->stranger == 0)
-		array->stranger = sim_lun_login(sim, &port);
-	while (sim_lun_pr_out(sim, array->stranger, SCSI_PR_REGISTER_AND_IGNORE, 0, 0, key) != 0)
+	if (array->outside_host == 0)
+		array->outside_host = sim_lun_login(sim, &port);
+	while (sim_lun_pr_out(sim, array->outside_host, SCSI_PR_REGISTER_AND_IGNORE, 0, 0, key) !=
+	       0)
 		continue;
 	if (key == 0)
 		oracle_on_unregister(array);
@@ -380,7 +381,7 @@ static void run_schedule(void)
 	}
 	world.has_faults = false;
 	settle();
-	TRACE("---- the faults have ended");
+	TRACE("---- the faults have stopped");
 	if (is_race)
 		check_survivor();
 	recover();
