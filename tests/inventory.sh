@@ -21,7 +21,7 @@ misplaced_unit_tests() {
 		for subject in "$directory" "$directory"/*.[ch]; do
 			[ -e "$subject" ] || continue
 			subject=$(basename "${subject%.[ch]}")
-			[[ ${test##*/} != test-$subject[-.]* ]] || continue 2
+			[[ ${test##*/} != test-${subject}[-.]* ]] || continue 2
 		done
 		echo "$test"
 	done

@@ -115,7 +115,7 @@ node-id = 7
 CONF
 step "the page reconnects after a restart" 'press Overview && see "[data-map=$map][data-state=ok]"'
 step "a reservation key is shown with its node" 'ctl node set --nodes 7=seven && ctl pr join "$map" &&
-	press Reservations && press "Details: $map" && see tr "$(query .key node show)7seven"'
+	press Reservations && see tr "$(query .key node show)7seven"'
 
 # ---- untrusted names ----
 

@@ -15,6 +15,7 @@ warns() { # NAME PATTERN COMMAND…: the command succeeds with that warning
 	"${@:3}" 2>"$work/warnings"
 	equals "$1" "$? $(grep -cE "warning: .*$2" "$work/warnings")" "0 1"
 }
+# shellcheck disable=SC2091 # it runs the command of the drop-in
 start_iscsid_drop_in() { $(sed -n 's/^ExecStartPost=-+//p' "$PATHD_SOURCE/packaging/iscsid-edits.conf"); }
 node_name() { ctl node show --json | jq -r .name; }
 attribute() { cat /sys/class/iscsi_session/session*/$1 | sort -u | xargs; } # PATTERN
