@@ -124,14 +124,16 @@ static int set_status_error(struct json_object *reply, struct fault *fault)
 {
 	uint8_t bytes[256];
 	const ssize_t length = hex_parse(text_of(reply, "sense"), bytes, sizeof(bytes));
+	const int64_t status = number_of(reply, "status");
+	const bool is_busy = status == SCSI_BUSY || status == SCSI_TASK_SET_FULL;
 	struct scsi_sense sense = { 0 };
 	int code = -EIO;
 
-	if (number_of(reply, "status") == SCSI_RESERVATION_CONFLICT)
+	if (status == SCSI_RESERVATION_CONFLICT)
 		return fault_set(fault, -EBADE, "the LUN has returned RESERVATION CONFLICT");
 	if (length <= 0 || !scsi_sense_decode(bytes, (size_t)length, &sense))
-		return fault_set(fault, -EIO, "the LUN has returned SCSI status 0x%02x",
-				 (unsigned int)number_of(reply, "status"));
+		return fault_set(fault, is_busy ? -EAGAIN : -EIO,
+				 "the LUN has returned SCSI status 0x%02x", (unsigned int)status);
 	if (sense.key == SCSI_KEY_ILLEGAL_REQUEST)
 		code = -EOPNOTSUPP;
 	else if (sense.key == SCSI_KEY_UNIT_ATTENTION)

@@ -60,7 +60,8 @@ struct cluster_command {
 /**
  * cluster_daemon_execute - send @command to the LUN of @map. Returns the length of its ->data, or:
  *   -EBADE     RESERVATION CONFLICT     -EOPNOTSUPP   ILLEGAL REQUEST
- *   -EAGAIN    UNIT ATTENTION           -EKEYREVOKED  not sent, because this node must reboot
+ *   -EAGAIN    UNIT ATTENTION, BUSY or TASK SET FULL
+ *   -EKEYREVOKED  not sent, because this node must reboot
  *   -ENOTCONN  no usable path           -ETIMEDOUT, -ENODATA or -EIO  any other failure
  */
 int cluster_daemon_execute(const char *socket, const char *map,

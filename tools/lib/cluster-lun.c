@@ -13,8 +13,8 @@
 #include "pathd/reservation-key.h"
 #include "pathd/scsi-cdb.h"
 
-#define RETRY_MS 100         /* our choice: the delay before a LUN is tried again */
-#define ATTENTIONS_MAX 8     /* our limit: unit attentions that are retried without that delay */
+#define RETRY_MS 100   /* our choice: the delay before a LUN is tried again */
+#define ATTEMPTS_MAX 8 /* our limit: without that delay, after a unit attention or a busy LUN */
 #define PATH_TIMEOUT_MS 2000 /* our limit: a fence does not wait for one path that hangs */
 #define OTHER_MAPS_MS 5000   /* our limit: nor for arrays that the cluster may not use */
 
@@ -48,7 +48,7 @@ static int execute_once(struct lun *lun, const struct cluster_command *command, 
 	const struct operation *operation = lun->operation;
 	int result = -EAGAIN;
 
-	for (int i = 0; i < ATTENTIONS_MAX && result == -EAGAIN; i++)
+	for (int i = 0; i < ATTEMPTS_MAX && result == -EAGAIN; i++)
 		result = cluster_daemon_execute(operation->call->socket, lun->map.name, command,
 						MIN_OF(timeout_ms, operation_left_ms(operation)),
 						operation->fault);

@@ -275,7 +275,7 @@ def replace(run):
     run.b = start_member(run, "c", 2)
     run.b.pr("join", *map_names(run, run.b), status=6)
     run.a.pr("fence", "b")
-    run.b.pr("join", *map_names(run, run.b))
+    run.b.pr("unfence")
     expect("the old keys are gone", run.array("keys", run.disk).count("2") <= 2, True)
     wait_for("an idle target", lambda: is_quiet(run))
     expect_members(run, run.a, run.b)
