@@ -52,28 +52,28 @@ troubleshooting() {
 }
 
 grow_lun() {
-	next_block grow-lun
+	next_block luns
 	lio_resize disk 64
-	next_block grow-lun
-	check "grow-lun: the map has the new size" wait_until 2 has_size 64
-	next_block grow-lun
-	at_least "grow-lun: the file system has grown, in MiB" "$(df -m --output=size /mnt | tail -n 1 | tr -d ' ')" 48
-	intact check "grow-lun: the data is unchanged" read_file first
+	next_block luns
+	check "luns: the map has the new size" wait_until 2 has_size 64
+	next_block luns
+	at_least "luns: the file system has grown, in MiB" "$(df -m --output=size /mnt | tail -n 1 | tr -d ' ')" 48
+	intact check "luns: the data is unchanged" read_file first
 }
 
 upgrade_array() {
-	next_block upgrade-array
+	next_block maintenance
 	fault disabled on 1
-	check "upgrade-array: the map is degraded while the controller is down" wait_until 10 has_state degraded
-	next_block upgrade-array
-	check "upgrade-array: the status names the controller" block_shows '10\.0\.1\.2'
-	check "upgrade-array: writes continue" write_file second
-	refused "upgrade-array: what-if warns against restarting the other controller" mpath0 1 ctl what-if 10.0.2.2
+	check "maintenance: the map is degraded while the controller is down" wait_until 10 has_state degraded
+	next_block maintenance
+	check "maintenance: the status names the controller" block_shows '10\.0\.1\.2'
+	check "maintenance: writes continue" write_file second
+	refused "maintenance: what-if warns against restarting the other controller" mpath0 1 ctl what-if 10.0.2.2
 	fault disabled off 1
-	next_block upgrade-array
-	check "upgrade-array: all paths are back when the loop ends" has_usable mpath0 2
-	next_block upgrade-array
-	intact check "upgrade-array: the data is unchanged" read_file second
+	next_block maintenance
+	check "maintenance: all paths are back when the loop ends" has_usable mpath0 2
+	next_block maintenance
+	intact check "maintenance: the data is unchanged" read_file second
 }
 
 hung_map() {
@@ -100,17 +100,17 @@ hung_map() {
 }
 
 remove_lun() {
-	check "remove-lun: both paths are back" wait_until 10 has_state ok
+	check "luns: both paths are back" wait_until 10 has_state ok
 	ctl require add mpath0
-	next_block remove-lun
-	equals "remove-lun: only the other map remains" "$(dmsetup ls --target multipath | cut -f1)" mpath1
-	equals "remove-lun: only the disks of the other LUN remain" "$(disks_of | wc -w)" 2
+	next_block luns
+	equals "luns: only the other map remains" "$(dmsetup ls --target multipath | cut -f1)" mpath1
+	equals "luns: only the disks of the other LUN remain" "$(disks_of | wc -w)" 2
 	lio_no_lun 1 0
 	lio_no_lun 2 0
-	next_block remove-lun
-	check "remove-lun: the map was listed as absent" block_shows mpath0
-	equals "remove-lun: its name is no longer stored" "$(ctl map list --absent --names)" ""
-	check "remove-lun: no problem remains" wait_until 10 ctl status --check
+	next_block luns
+	check "luns: the map was listed as absent" block_shows mpath0
+	equals "luns: its name is no longer stored" "$(ctl map list --absent --names)" ""
+	check "luns: no problem remains" wait_until 10 ctl status --check
 }
 
 cd "$work" || exit 1
