@@ -23,7 +23,7 @@ install_data('cockpit.png', 'keys.png', install_dir : get_option('datadir') / 'd
 install_data(
   'howto/api.md', 'howto/cluster.md', 'howto/cockpit.md', 'howto/hardware.md',
   'howto/open-iscsi.md', 'howto/platforms.md', 'howto/virtual-machines.md', 'howto/windows.md',
-  'howto/hung-map.md', 'howto/luns.md', 'howto/troubleshooting.md',
+  'howto/luns.md', 'howto/troubleshooting.md',
   'howto/device-module.md', 'howto/install.md', 'howto/policy.md', 'howto/maintenance.md',
   'howto/monitoring.md',
   'howto/fence-mpath.md', 'howto/guest-cluster.md',

@@ -222,7 +222,6 @@ fi
 %{_docdir}/pathd/howto/fence-mpath.md
 %{_docdir}/pathd/howto/guest-cluster.md
 %{_docdir}/pathd/howto/hardware.md
-%{_docdir}/pathd/howto/hung-map.md
 %{_docdir}/pathd/howto/install.md
 %{_docdir}/pathd/howto/luns.md
 %{_docdir}/pathd/howto/maintenance.md

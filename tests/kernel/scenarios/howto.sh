@@ -47,8 +47,6 @@ troubleshooting() {
 	check "troubleshooting: the map recovers" wait_until 10 has_state ok
 	next_block troubleshooting
 	check "troubleshooting: the latency is shown" block_shows LATENCY
-	next_block troubleshooting
-	check "troubleshooting: the report describes the map" grep -q mpath0 support.txt
 }
 
 grow_lun() {
@@ -76,27 +74,29 @@ upgrade_array() {
 	intact check "maintenance: the data is unchanged" read_file second
 }
 
-hung_map() {
+hung_map() { # the remaining blocks of troubleshooting.md
 	local writer
 	all_paths on
 	check "hung-map: the map queues I/O" wait_until 10 has_state queueing
 	spawn writer.log write_file lost
 	writer=$spawned
 	check "hung-map: a writer blocks" wait_until 10 eval 'ps -C dd -o stat= | grep -q D'
-	next_block hung-map
+	next_block troubleshooting
 	check "hung-map: the state is shown" block_shows queueing
 	# The page tells the reader to stop the programs if umount finds them still running.
 	umount() { until command umount "$@"; do sleep 0.2; done; }
 	export -f umount
-	next_block hung-map
+	next_block troubleshooting
 	unset -f umount
 	check "hung-map: the writer is released" wait_until 10 has_exited "$writer"
 	wait "$writer"
 	equals "hung-map: the writer gets an error" $? 1
 	all_paths off
-	next_block hung-map
+	next_block troubleshooting
 	intact check "hung-map: the earlier data is unchanged" read_file second
 	equals "hung-map: the map would queue again" "$(dmsetup table mpath0 | grep -c queue_if_no_path)" 1
+	next_block troubleshooting
+	check "troubleshooting: the report describes the map" grep -q mpath0 support.txt
 }
 
 remove_lun() {
