@@ -11,12 +11,12 @@ install_man(
   'man/pathd-pr-helper.8',
   'man/pathd.8',
 )
+# Only the users' pages are installed. They must not link to any other file; see tests/docs/readme.sh.
 install_data(
-  '../CHANGELOG.md', '../README.md', 'architecture.md', 'glossary.md', 'hacking.md', 'index.md', 'waits.md',
-  'architecture.svg', 'top.svg',
+  '../CHANGELOG.md', 'glossary.md', 'index.md', 'top.svg',
   'compatibility.md',
   'comparison.svg', 'fault-sweep.svg', 'limits.md', 'microsoft.md', 'performance.md', 'policies.svg', 'scale.svg',
-  'testing.md', 'tutorial.md',
+  'tutorial.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd',
 )
 install_data('cockpit.png', 'keys.png', install_dir : get_option('datadir') / 'doc' / 'pathd')

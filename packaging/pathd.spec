@@ -193,9 +193,6 @@ fi
 %{_datadir}/fish/vendor_completions.d/pathctl.fish
 %{_datadir}/zsh/site-functions/_pathctl
 %{_docdir}/pathd/CHANGELOG.md
-%{_docdir}/pathd/README.md
-%{_docdir}/pathd/architecture.md
-%{_docdir}/pathd/architecture.svg
 %{_docdir}/pathd/cockpit.png
 %{_docdir}/pathd/compatibility.md
 %{_docdir}/pathd/comparison.svg
@@ -212,8 +209,6 @@ fi
 %{_docdir}/pathd/explanation/security.md
 %{_docdir}/pathd/explanation/sessions.md
 %{_docdir}/pathd/glossary.md
-%{_docdir}/pathd/hacking.md
-%{_docdir}/pathd/waits.md
 %dir %{_docdir}/pathd/howto
 %{_docdir}/pathd/howto/api.md
 %{_docdir}/pathd/howto/cluster.md
@@ -237,7 +232,6 @@ fi
 %{_docdir}/pathd/limits.md
 %{_docdir}/pathd/microsoft.md
 %{_docdir}/pathd/performance.md
-%{_docdir}/pathd/testing.md
 %{_docdir}/pathd/top.svg
 %{_docdir}/pathd/tutorial.md
 %{_datadir}/pathd/engine.conf

@@ -57,3 +57,16 @@ broken_links() { # PAGE
 	done
 }
 equals "the links of all pages lead to a file and a heading" "$(for page in *.md docs/*.md docs/*/*.md; do broken_links "$page"; done | xargs)" ""
+
+# The changelog is installed in another place relative to docs/, so its links work only in the source tree.
+installed=$(grep -oP "'\K[a-z][^']*\.(md|svg|png)(?=')" docs/meson.build)
+links_of_installed_pages() {
+	local page link
+	for page in $(grep '\.md$' <<<"$installed"); do
+		for link in $(prose "docs/$page" | grep -oP '\]\(\K[^):#]+(?=[#)])'); do
+			realpath -m --relative-to=docs "docs/$(dirname "$page")/$link"
+		done
+	done
+}
+equals "installed pages link only to installed files" "$(links_of_installed_pages | sort -u | missing_from "$installed")" ""
+equals "no page for developers is installed" "$(grep -E '^(architecture|hacking|testing|waits|design/)' <<<"$installed" | xargs)" ""
