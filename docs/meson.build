@@ -30,9 +30,7 @@ install_data(
   install_dir : get_option('datadir') / 'doc' / 'pathd' / 'howto',
 )
 install_data(
-  'explanation/data-loss.md', 'explanation/data-planes.md', 'explanation/failover.md',
-  'explanation/slow-paths.md',
-  'explanation/lun-identity.md', 'explanation/reservations.md', 'explanation/security.md',
-  'explanation/sessions.md',
+  'explanation/data-loss.md', 'explanation/how-it-works.md', 'explanation/reservations.md',
+  'explanation/security.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd' / 'explanation',
 )

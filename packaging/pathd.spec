@@ -201,13 +201,9 @@ fi
 %{_docdir}/pathd/scale.svg
 %dir %{_docdir}/pathd/explanation
 %{_docdir}/pathd/explanation/data-loss.md
-%{_docdir}/pathd/explanation/data-planes.md
-%{_docdir}/pathd/explanation/failover.md
-%{_docdir}/pathd/explanation/slow-paths.md
-%{_docdir}/pathd/explanation/lun-identity.md
+%{_docdir}/pathd/explanation/how-it-works.md
 %{_docdir}/pathd/explanation/reservations.md
 %{_docdir}/pathd/explanation/security.md
-%{_docdir}/pathd/explanation/sessions.md
 %{_docdir}/pathd/glossary.md
 %dir %{_docdir}/pathd/howto
 %{_docdir}/pathd/howto/api.md

@@ -6,7 +6,7 @@
  * commands, because the kernel serialises them and they can stall. Events reach the event loop on a
  * separate socket.
  *
- * Source: Linux include/scsi/iscsi_if.h. See also docs/explanation/data-planes.md.
+ * Source: Linux include/scsi/iscsi_if.h. See also docs/design/data-planes.md.
  *
  * How a session ends:
  * - Connection failure or netlink_sessions_drop(): down(). The kernel session remains and waits for

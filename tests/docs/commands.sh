@@ -79,4 +79,4 @@ directories_of_tree | check_sources "the tree in docs/architecture.md" .
 for page in docs/{architecture.md,architecture.svg,hacking.md} $(find include initiator dsm policies pathd tools -name README.md | sort); do
 	sources_of "$page" | check_sources "$page" "$(dirname "$page")"
 done
-sources_of <(cat docs/explanation/*.md) | check_sources docs/explanation/ .
+sources_of <(cat docs/{design,explanation}/*.md) | check_sources "docs/design/ and docs/explanation/" .

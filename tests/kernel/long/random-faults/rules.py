@@ -2,7 +2,7 @@
 """Checks the requests of random-faults.sh against its faults. Usage: rules.py LOG-DIRECTORY
 
 Prints the checks of each round, and a "# round" line with its figures for compare.py.
-The time limits are those of docs/explanation/failover.md, and apply only to pathd. All times are in
+The time limits are those of docs/design/failover.md, and apply only to pathd. All times are in
 seconds.
 """
 
