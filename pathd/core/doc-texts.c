@@ -5,9 +5,11 @@
  *
  * Usage: doc-texts catalog|events|options
  *
- * "options" copies a template from standard input, and replaces each line "@OPTIONS section@" with
- * the options of that section, and "@POLICIES@" with the list of policies.
+ * "options" copies a template from standard input. It replaces each line "@OPTION section key@" with
+ * that option, "@OPTIONS section@" with the options of that section that it has not printed yet, and
+ * "@POLICIES@" with the list of policies.
  */
+#include <assert.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,6 +21,7 @@
 #include "event-table.h"
 
 #define OBJECT "@PATHD_OBJECT@"
+#define OPTIONS_MAX 256
 
 static void print_catalog(void)
 {
@@ -119,16 +122,22 @@ static void print_policies(void)
 	}
 }
 
-/* Returns the number of options in @section. */
-static size_t print_options(const char *section)
+/*
+ * Prints the option @key of @section, or with NULL all its options, except those that @printed marks.
+ * Returns the number of options that it has printed.
+ */
+static size_t print_options(const char *section, const char *key, bool printed[OPTIONS_MAX])
 {
 	struct config_option_info info;
 	size_t count = 0;
 	char line[512];
 
 	for (size_t i = 0; config_option_at(i, &info); i++) {
-		if (strcmp(info.section, section) != 0)
+		assert(i < OPTIONS_MAX);
+		if (printed[i] || strcmp(info.section, section) != 0 ||
+		    (key && strcmp(info.key, key) != 0))
 			continue;
+		printed[i] = true;
 		count++;
 		snprintf(line, sizeof(line), ".TP\n`%s` = %s", info.key, info.default_value);
 		print_roff(line);
@@ -145,22 +154,34 @@ static size_t print_options(const char *section)
 	return count;
 }
 
-/* Returns false if the template omits or repeats a section. */
+/* Returns false if the template omits an option, or has a line that yields none. */
 static bool print_options_page(void)
 {
+	bool printed[OPTIONS_MAX] = { false };
 	struct config_option_info info;
-	char line[512], section[32];
-	size_t count = 0;
+	char line[512], section[32], key[64];
+	size_t total = 0;
 
 	while (fgets(line, sizeof(line), stdin)) {
-		if (sscanf(line, "@OPTIONS %31[a-z]@", section) == 1)
-			count += print_options(section);
-		else if (strcmp(line, "@POLICIES@\n") == 0)
+		size_t count = 0;
+
+		if (strcmp(line, "@POLICIES@\n") == 0) {
 			print_policies();
-		else
+			continue;
+		}
+		if (line[0] != '@') {
 			fputs(line, stdout);
+			continue;
+		}
+		if (sscanf(line, "@OPTIONS %31[a-z]@", section) == 1)
+			count = print_options(section, NULL, printed);
+		else if (sscanf(line, "@OPTION %31[a-z] %63[a-z0-9-]@", section, key) == 2)
+			count = print_options(section, key, printed);
+		if (count == 0)
+			return false;
+		total += count;
 	}
-	return config_option_at(count - 1, &info) && !config_option_at(count, &info);
+	return !config_option_at(total, &info);
 }
 
 int main(int count, char **arguments)
@@ -175,7 +196,7 @@ int main(int count, char **arguments)
 		return 2;
 	} else if (!print_options_page()) {
 		fprintf(stderr,
-			"the template needs one @OPTIONS line for each section of the option table\n");
+			"the template omits an option, or names an unknown or repeated one\n");
 		return 1;
 	}
 	return ferror(stdout) || fflush(stdout) != 0;
