@@ -35,6 +35,17 @@ for option in $(sed -E 's/(pathctl|blockdev) .*//' "$source/docs/man/pathd.8" | 
 	fi
 done
 
+# pathd.conf(5) has each option once, either among the common or among the advanced ones.
+options_in() { tr -d '\\' | sed -nE 's/^fB([a-z0-9-]+)fR =.*/\1/p' | sort; }
+page=$build/pathd/core/pathd.conf.5
+differences=$(comm -3 <(options_in <"$page") <("$build/pathd/pathd" --help-config | sed -nE 's/^#([a-z0-9-]+) =.*/\1/p' | sort))
+if [ -z "$differences" ] && sed '/^\.SH ADVANCED/q' "$page" | options_in | grep -qx policy &&
+	sed -n '/^\.SH ADVANCED/,$p' "$page" | options_in | grep -qx quirks; then
+	echo "ok pathd.conf(5) has each option once, and the common ones first"
+else
+	echo "not ok pathd.conf(5) has each option once, and the common ones first:" ${differences:-wrong order}
+fi
+
 # Every state that `pathctl pr status` can print must be documented.
 for state in $(sed -n 's/.*\[DSM_DISK_[A-Z_]*\] = "\(.*\)",/\1/p' "$source/dsm/pr/cluster-disk.c" | grep . || echo none); do
 	if sed -n '/^\.SH STATES/,$p' "$source/docs/man/pathd-cluster.7" | tr -d '\\' | grep -qE "^\.BR? (\S+ \"(, | \()\" )?$state\b" &&
