@@ -104,6 +104,9 @@ static void print_events_page(void)
 	       ".PP\nMatch events by name, not by their text, which may change. In the output of\n"
 	       ".BR \"pathctl status \\-\\-json\" ,\nsome problems have the name of their event in the field\n"
 	       ".BR event ,\nor the cause of a failed login in the field\n.BR cause .\n"
+	       ".PP\nA\n.I map\nis the multipath device of one LUN. A\n.I cluster disk\n"
+	       "is a map whose LUN this host shares with other nodes, under a persistent reservation; see\n"
+	       ".BR pathd\\-cluster (7).\n"
 	       ".SH EVENTS\n");
 	print_events();
 	printf(".SH ERROR CAUSES\n"
