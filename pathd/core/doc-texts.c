@@ -142,7 +142,8 @@ static size_t print_options(const char *section, const char *key, bool printed[O
 			continue;
 		printed[i] = true;
 		count++;
-		snprintf(line, sizeof(line), ".TP\n`%s` = %s", info.key, info.default_value);
+		snprintf(line, sizeof(line), ".TP\n`%s` = %s", info.key,
+			 info.default_value[0] ? info.default_value : "(empty)");
 		print_roff(line);
 		print_roff(info.help);
 		snprintf(line, sizeof(line), ".br\nValues: %s.", info.values);
