@@ -2,6 +2,14 @@
 /*
  * Simulates every request of a map, so that the queues follow from the policy and the paths. Each
  * situation runs with all combinations of policy, data plane, queue depth and request size.
+ *
+ * Known limits of the detection:
+ * - An array usually serves test reads from its cache. A path that is slow only for uncached reads
+ *   or for writes is detected only while the test reads wait behind those requests.
+ * - A path that loses packets is detected only under a steady load. Without load it passes the test
+ *   reads, so it returns to use after each marginal-hold.
+ * - Test reads wait behind the queue, so detection takes up to two minutes with 8 MiB in flight on
+ *   a link of 10 Mbit/s.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Tests for the estimate of waiting times from the counters of a block device. */
+/*
+ * Tests for the estimate of waiting times from the counters of a block device. The kernel does not
+ * show the age of a request, so a stall is reported up to a second late, and a request that waits on
+ * two paths can count as two shorter stalls.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
