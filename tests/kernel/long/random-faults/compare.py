@@ -2,7 +2,7 @@
 """Runs seeds of random-faults.sh under pathd and under iscsid with multipathd.
 
 It fails if pathd breaks a rule, or if it has an error, a hang or a wrong block in a round in which
-the peer has none, twice in a row. Its last lines are the table for docs/performance.md.
+the peer has none, twice in a row. Its last lines are a table of the results.
 """
 
 import argparse
