@@ -226,7 +226,6 @@ fi
 %{_docdir}/pathd/index.md
 %{_docdir}/pathd/keys.png
 %{_docdir}/pathd/limits.md
-%{_docdir}/pathd/microsoft.md
 %{_docdir}/pathd/performance.md
 %{_docdir}/pathd/top.svg
 %{_docdir}/pathd/tutorial.md

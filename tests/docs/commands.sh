@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Checks that every pathctl command line in README.md, the tutorial, microsoft.md and howto/ uses existing
+# Checks that every pathctl command line in README.md, the tutorial and howto/ uses existing
 # subcommands and options, and that the source files which the documentation names exist.
 # Usage: commands.sh BUILD
 set -u
@@ -26,7 +26,7 @@ usage_error_of() { # WORD…: print what is wrong with a command
 	done
 }
 
-for page in "$source"/README.md "$source"/docs/{microsoft,tutorial}.md "$source"/docs/howto/*.md; do
+for page in "$source"/README.md "$source"/docs/tutorial.md "$source"/docs/howto/*.md; do
 	name=${page#"$source/"}
 	count=0
 	wrong=''

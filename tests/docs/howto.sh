@@ -43,7 +43,7 @@ run_page() { # PAGE
 	while IFS= read -r line <&3; do
 		case $block:$line in
 		:'```'*) block=${line#'```'} text='' ;;
-		:'|'*) run_table_row "$line" ;;
+		:'|'*) [ "$page" = windows ] || run_table_row "$line" ;; # microsoft.sh runs those tables
 		:*) ;;
 		'python engine:```') check "$page: the Python example runs" python3 -c "$text" ;;&
 		'text:```') equals "$page: the output matches the page" "$(cat "$work/check.out")"$'\n' "$text" ;;&

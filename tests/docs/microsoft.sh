@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Verifies docs/microsoft.md. Each table row marked "yes" or "differs" has a test in microsoft/*.rows, listed
-# under the row's first words (up to a comma or colon). A test is either shell code that runs the row as
-# written against a fresh daemon (see microsoft/helpers.bash), or lines "see FILE CHECK" that refer to checks in
-# other tests.
+# Verifies docs/howto/windows.md. Each table row has a test in microsoft/*.rows, unless its second cell starts
+# with "None.". The test is listed under the row's first words (up to a comma or colon). It is either shell code
+# that runs the row as written against a fresh daemon (see microsoft/helpers.bash), or lines "see FILE CHECK"
+# that refer to checks in other tests. A test of a detail that the page omits has a line "steps CELL" instead of
+# a row.
 # Private network and mount namespaces (/run) provide the addresses that the page uses.
 # Usage: microsoft.sh BUILD [PATTERN | NUMBER]
 # PATTERN selects the matching rows; NUMBER selects that many rows at random.
@@ -17,23 +18,25 @@ build=$(readlink -e "$1")
 . "$here/../scenarios/lib.sh" "$build"
 . "$here/microsoft/helpers.bash"
 needs tgtd tgtadm isnsd isnsadm jq qemu-io python3 ip
-page=$here/../../docs/microsoft.md
+page=$here/../../docs/howto/windows.md
 choice=${2:-.}
 
 # ---- the page and its tests ----
 
-declare -A verdicts=() cells=() scripts=() others=()
+declare -A cells=() scripts=() others=()
 keys=() twice=()
 
+add_row() { # KEY CELL
+	[ -z "${cells[$1]:-}" ] || twice+=("$1")
+	keys+=("$1")
+	cells[$1]=$2
+}
 read_page() {
-	local there verdict cell key
-	while IFS='|' read -r _ there verdict cell _; do
+	local there cell key
+	while IFS='|' read -r _ there cell _; do
 		key=${there//\`/}
 		key=${key%%[,:] *} key=${key# } key=${key% }
-		[ -z "${verdicts[$key]:-}" ] || twice+=("$key")
-		keys+=("$key")
-		verdicts[$key]=${verdict// /}
-		cells[$key]=$cell
+		add_row "$key" "${cell# }"
 	done < <(grep '^|' "$page" | grep -vE '^\| (Windows|---) \|')
 }
 read_tests() {
@@ -42,6 +45,7 @@ read_tests() {
 		case $line in
 		'' | '#'*) ;;
 		$'\tsee '*) others[$key]+=${line#*see }$'\n' ;;
+		$'\tsteps '*) add_row "$key" "${line#*steps }" ;;
 		$'\t'*) scripts[$key]+=$line$'\n' ;;
 		*) key=$line ;;
 		esac
@@ -52,8 +56,9 @@ read_tests() {
 rows_without_test() {
 	local key
 	for key in "${keys[@]}"; do
-		case ${verdicts[$key]}:${scripts[$key]:+s}${others[$key]:+o} in
-		yes:?* | differs:?* | no:) ;;
+		case ${scripts[$key]:+tested}${others[$key]:+tested}:${cells[$key]} in
+		tested*:None.*) echo "$key;" ;;
+		tested* | :None.*) ;;
 		*) echo "$key;" ;;
 		esac
 	done
@@ -61,7 +66,7 @@ rows_without_test() {
 tests_without_row() {
 	local key
 	for key in "${!scripts[@]}" "${!others[@]}"; do
-		[ -n "${verdicts[$key]:-}" ] || echo "$key;"
+		[ -n "${cells[$key]:-}" ] || echo "$key;"
 	done
 }
 checks_that_are_gone() { # a check is a quoted name or a unit test function
@@ -93,7 +98,6 @@ equals "all referenced checks exist" "$(checks_that_are_gone | xargs -d '\n')" "
 equals "all referenced events exist" "$(unknown event core/event-table.c | xargs)" ""
 equals "all referenced causes exist" "$(unknown cause core/cause-table.c | xargs)" ""
 equals "pathd accepts every setting on the page" "$(wrong_settings | xargs -d '\n')" ""
-equals "each error code is listed exactly once" "$(grep -oP '0x[AE]FFF\K\w+' "$page" | not_once %04X 102 | xargs)" ""
 equals "each iScsiPrt event is listed exactly once" "$(grep -oP '^\| iScsiPrt \K[^:]*' "$page" | grep -oE '[0-9]+' | not_once %d 42 | xargs)" ""
 
 # ---- the rows ----

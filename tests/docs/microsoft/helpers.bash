@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# The target setup and the helper functions for the tests of docs/microsoft.md.
+# The target setup and the helper functions for the tests of docs/howto/windows.md.
 # shellcheck disable=SC2034,SC2154
 iqn=iqn.2026-01.org.example:vol0
 pathd_run=/run/pathd
