@@ -35,6 +35,14 @@ for option in $(sed -E 's/(pathctl|blockdev) .*//' "$source/docs/man/pathd.8" | 
 	fi
 done
 
+missing=$(cat "$source"/docs/man/*.[1-8] "$build"/pathd/core/{pathd-events.7,pathd.conf.5} | tr -d '\\' |
+	grep -oE '(howto|explanation)/[a-z-]+\.md' | sort -u | while read -r guide; do [ -e "$source/docs/$guide" ] || echo "$guide"; done)
+if [ -z "$missing" ]; then
+	echo "ok the guides that the man pages refer to exist"
+else
+	echo "not ok the guides that the man pages refer to exist: missing:" $missing
+fi
+
 # pathd.conf(5) has each option once, either among the common or among the advanced ones.
 options_in() { tr -d '\\' | sed -nE 's/^fB([a-z0-9-]+)fR =.*/\1/p' | sort; }
 page=$build/pathd/core/pathd.conf.5
