@@ -2,6 +2,12 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # pathd logs in over iSER, with default settings and two LUNs. Needs KERNEL=qemu. Usage: iser-logins.sh PART…
 # The parts are the functions test_PART. iser.sh tests the iSER sessions that stay with iscsid.
+# Known limits of iSER that a user cannot act on:
+# - If the target or the RDMA device closes a connection, its requests in flight wait for 6 s, even after the drain.
+# - A dead network looks like a slow target, so the last path of a map fails only after command-timeout.
+# - A login waits at least 35 s for the target, because each abandoned login blocks a portal of LIO for 15 s.
+# - Without CHAP, tgt does not close the failed session when pathd or iscsid logs in again.
+# - If pathd is killed while it connects, the kernel keeps that RDMA endpoint until a reboot.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/rdma.sh"
 . "$kernel_lib/reservations.sh"
