@@ -107,6 +107,9 @@ test_terminal() {
 		press C-c
 		type_line 'beta write'
 		check "$plane: Ctrl-C stops only the command" shows '^wrote 4096'
+		type_line 'lab stop-io'
+		check "$plane: the I/O stops without an error" shows '^0 I/O errors'
+		equals "$plane: the shell prints no message about jobs" "$(screen | grep '^\[[0-9]\]')" ""
 		type_line 'false; exit'
 		check "$plane: exit restores the terminal" shows '^left with 0'
 		screen >"$output"

@@ -72,7 +72,8 @@ write_block() { # URI
 lab_start_io() {
 	spawn fio.log "${fio_command[@]}" --output-format=json --output="$work/fio.json" --clocksource=clock_gettime \
 		--name=verified --thread --numjobs=4 --offset=1M --offset_increment=8M --size=8M \
-		--rw=randwrite --bs=4k --time_based --runtime=1d --verify=crc32c --verify_backlog=64 --verify_fatal=1
+		--rw=randwrite --bs=4k --time_based --runtime=1d --verify=crc32c --verify_backlog=64 --verify_fatal=1 \
+		2>/dev/null # hide the job number in an interactive shell
 	fio_pid=$spawned
 	wait_until 6 has_writes || { tail -n 1 "$work/fio.log"; return 1; }
 }
@@ -81,7 +82,8 @@ has_writes() {
 	[[ $(pathctl path list mpath0 --json) =~ \"writes\":\ *[1-9] ]]
 }
 lab_stop_io() {
-	stop_traffic "verified I/O" >"$work/result" || { sed -n 's/^not ok //p' "$work/result"; return 1; }
+	# An interactive shell would report fio's exit status, which is 128 after a signal.
+	stop_traffic "verified I/O" >"$work/result" 2>/dev/null || { sed -n 's/^not ok //p' "$work/result"; return 1; }
 	sed -n '/^{/,$p' "$work/fio.json" |
 		jq -r '"0 I/O errors in \([.jobs[] | .read.total_ios + .write.total_ios] | add) reads and writes"'
 }
