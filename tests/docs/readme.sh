@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Checks the order, examples, links and pictures of README.md. Its "console" blocks must be excerpts of the
 # tutorial, which tutorial.sh compares with a running pathd. kernel/long/first-session.sh runs its installation and
-# first session.
+# first session, which docs/howto/install.md repeats.
 set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/checks.sh
@@ -27,12 +27,11 @@ docs/top.svg
 ### Manages reservation keys
 ```console
 docs/keys.png
-## Why switch
-```console
-## Compared with open-iscsi, multipath-tools and libiscsi
+## Compared with open-iscsi and multipath-tools
 docs/comparison.svg
 ## Install
 ## A first session
+```console
 ## Status and limits
 ## Documentation and support'
 equals "its sections, examples and pictures are in order" \
@@ -43,8 +42,14 @@ examples() { # PAGE
 	sed -n '/^```console$/,/^```$/p' "$1" | sed -E '/^```/d; s/[0-9]{2}:[0-9]{2}:[0-9]{2}/TIME/g' |
 		awk '/^\$ / { sub(/ +#.*/, ""); print command = $0; next } { print command " => " $0 }'
 }
-equals "its commands and their output are those of the tutorial" "$(examples README.md | missing_from "$(examples docs/tutorial.md)")" ""
-equals "its table has every policy" "$(grep -oP '^\|[^|]*\| `\K[-a-z]+' README.md | sort | xargs)" \
+first_session='/^## A first session/,/^## /'
+equals "its commands and their output are those of the tutorial" \
+	"$(examples <(sed "${first_session}d" README.md) | missing_from "$(examples docs/tutorial.md)")" ""
+equals "install.md has the same first session" "$(examples docs/howto/install.md)" "$(examples <(sed -n "${first_session}p" README.md))"
+equals "install.md has the same installation" "$(grep -E '^(apt|dpkg)' docs/howto/install.md)" "$(grep -E '^(apt|dpkg)' README.md)"
+policies() { grep -oP '^\|([^|]*\|)? `\K[-a-z]+' "$1"; } # PAGE
+equals "its table has the three main policies" "$(policies README.md | xargs)" "failover round-robin least-queue-depth"
+equals "policy.md has every policy" "$(policies docs/howto/policy.md | sort | xargs)" \
 	"$(grep -ohP '^\t\.name = "\K[-a-z]+' policies/*.c | sort | xargs)"
 
 anchors() { prose "$1" | sed -nE '/^#/ { s/^#+ //; s/[^-[:alnum:]_ ]//g; s/ /-/g; s/.*/\L&/p }'; } # PAGE

@@ -15,6 +15,7 @@ behaves_as_shown() { # COMMAND EXPECTED-LINES
 	eval "$1" >output.txt 2>&1
 	[ $? = $status ] || { echo "wrong exit status: $(<output.txt)"; return 1; }
 	[ -n "$2" ] || return 0
+	[[ $1 != *'| tail '* ]] || [ "$(<output.txt)"$'\n' = "$2" ] || { echo "other lines: $(<output.txt)"; return 1; }
 	output=$'\n'$(mask_variable_text <output.txt)
 	while IFS= read -r line; do
 		[[ $output == *$'\n'"$line"* ]] || { echo "no '$line' in: $output"; return 1; }

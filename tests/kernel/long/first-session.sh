@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Follows a new user: runs the commands from README.md on a minimal Debian under systemd, against a target
-# with two portals. Then tests a reboot, a path failure, an upgrade and the final cleanup. Two more
+# with two portals and CHAP. Then tests a reboot, a path failure, an upgrade and the final cleanup. Two more
 # boots test the migration from open-iscsi and multipath-tools and back; see first-session/migration.sh.
 # The script runs three times: on the host, to assemble the Debian system; as the guest's process 1, to
 # create the target and network and switch to that system; and as a service in that system.
@@ -50,12 +50,15 @@ fi
 # ---- as process 1 ----
 
 readme_target=iqn.2026-01.org.example:vol0
+chap_secret=a-secret-of-the-readme
 # targetcli fails without a system bus, on which it looks for tcmu-runner.
 targetcli=(dbus-run-session -- sh -c 'DBUS_SYSTEM_BUS_ADDRESS=$DBUS_SESSION_BUS_ADDRESS exec targetcli "$@"' sh)
 allow_initiator() { # [COMMAND...]: runs targetcli through COMMAND
 	local k
 	for k in 1 2; do
-		"$@" "${targetcli[@]}" "/iscsi/$readme_target/tpg$k/acls" create "$(</share/initiator)" || return
+		"$@" "${targetcli[@]}" "/iscsi/$readme_target/tpg$k/acls" create "$(</share/initiator)" &&
+			"$@" "${targetcli[@]}" "/iscsi/$readme_target/tpg$k/acls/$(</share/initiator)" \
+				set auth userid=host1 password=$chap_secret || return
 	done
 }
 
@@ -77,6 +80,8 @@ make_target() {
 		tpg2/luns create /backstores/fileio/vol0
 		tpg1/portals create 192.0.2.10
 		tpg2/portals create 198.51.100.10
+		tpg1/ set attribute authentication=1
+		tpg2/ set attribute authentication=1
 		exit
 	TEXT
 	for name in lvm:2 plain:1 platform:2; do
@@ -145,15 +150,21 @@ add_to_access_list() { # uses the output of the last check
 	grep -oE -m1 '(iqn|naa|eui)\.[^ ]+' $work/check.out >/share/initiator
 	check "targetcli accepts the initiator name" allow_initiator on_array
 }
-run_readme_section() { # HEADING [PATTERN]: runs the README.md commands below HEADING, or those that match PATTERN
+# Runs the commands of the README's first session. Each line that follows a command must be in its output.
+run_first_session() {
 	local line began
-	while read -r line <&3; do
+	while IFS= read -r line <&3; do
+		if [[ $line != '$ '* ]]; then
+			equals "it prints: $line" "$(grep -xF -- "$line" $work/check.out)" "$line"
+			continue
+		fi
+		line=${line#'$ '}
 		began=$(tenths)
 		check "$line" eval "$line" || break
 		echo "# took $(in_seconds $(($(tenths) - began))): $line" >&2
 		sed "s/^/# /" $work/check.out >&2
 		[[ $line != "pathctl node show"* ]] || add_to_access_list || break
-	done 3< <(readme_commands "$1" | grep -E "${2:-.}")
+	done 3< <(readme_commands "A first session")
 	[ -z "${scenario_failed:-}" ]
 }
 seconds() { cut -d. -f1 /proc/uptime; }
@@ -171,12 +182,13 @@ status_matches() { pathctl status --check | grep -q "$1"; }
 first_session() {
 	local began
 	began=$(seconds)
-	run_readme_section Install '^apt install' && run_readme_section "A first session" || return
+	echo $chap_secret >/root/chap-secret
+	check "the package is installed" eval "$(readme_commands Install | grep '^apt install' || echo false)" &&
+		run_first_session || return
+	rm /root/chap-secret # install.md says that the login at the next boot does not need it
 	echo "# the first session took $(($(seconds) - began)) s" >&2
 	check "status reports no problem" pathctl status --check || pathctl status >&2
-	# Use the fstab line from pathd(8).
-	man_line=$(sed -n 's,^/dev/mapper/mpath0 ,&,p' docs/man/pathd.8)
-	check "pathd(8) contains an fstab line" [ -n "$man_line" ] && echo "$man_line" >>/etc/fstab
+	check "pathd(8) has the same fstab line" grep -qxF "$(tail -n 1 /etc/fstab)" docs/man/pathd.8
 	echo "from before" >/mnt/file
 	# The guest's disk is slow.
 	mkdir -p /etc/pathd/conf.d
@@ -199,6 +211,8 @@ writer_progresses() { # checks that the writer makes progress
 second_session() {
 	check "the volume is mounted after a reboot" eval '[ "$(cat /mnt/file)" = "from before" ]' || return
 	check "status reports no problem after the reboot" within 30 pathctl status --check
+	equals "both sessions use CHAP" "$(pathctl session list --output session | grep '^[0-9]' |
+		xargs -n 1 pathctl session show | grep -c 'auth  *chap as host1')" 2
 	start_writing
 	check "I/O continues when the link of one path goes down" eval 'ip link set i1 down && writer_progresses'
 	check "status reports one usable path of two" within 30 status_matches 'paths_usable=1;;;0;2'
