@@ -2,7 +2,6 @@
 /* Delays the reply to a reinstate command until its paths work. */
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "internal.h"
 #include "pathd/cause.h"
@@ -13,8 +12,7 @@
 
 struct path_wait {
 	struct command_wait wait;
-	uint32_t path_id; /* 0: all paths of ->sessions */
-	bool sessions[PLANE_SESSIONS_MAX];
+	struct path_set set;
 };
 
 /* A standby port and a fenced or passive cluster node deny I/O on purpose. */
@@ -69,15 +67,18 @@ static int check(const struct path_wait *paths, struct fault *fault)
 	struct manager *manager = paths->wait.manager;
 	const struct nexus *nexus;
 
-	if (paths->path_id != 0) {
-		const struct path *path = path_find(manager, paths->path_id);
+	for (size_t i = 0; i < paths->set.id_count; i++) {
+		const struct path *path = path_find(manager, paths->set.ids[i]);
 
-		return path ? check_path(path, fault)
-			    : fault_set_cause(fault, CAUSE_PATH_NOT_FOUND, -ENOENT,
-					      "the path was removed while it was being checked");
+		if (!path)
+			return fault_set_cause(fault, CAUSE_PATH_NOT_FOUND, -ENOENT,
+					       "the path was removed while it was being checked");
+		if (check_path(path, fault) < 0)
+			return fault->code;
 	}
 	list_for_each(nexus, &manager->maps->nexuses, node)
-		if (paths->sessions[nexus->id] && nexus->wanted && check_session(nexus, fault) < 0)
+		if (paths->set.sessions[nexus->id] && nexus->wanted &&
+		    check_session(nexus, fault) < 0)
 			return fault->code;
 	return 0;
 }
@@ -100,15 +101,12 @@ static void poll_paths(struct command_wait *wait)
 		finish(paths, code < 0 ? &fault : NULL);
 }
 
-void manager_paths_await(struct manager *manager, const bool *sessions, uint32_t path_id,
+void manager_paths_await(struct manager *manager, const struct path_set *set,
 			 const struct manager_reply *reply)
 {
 	struct path_wait *paths = memory_new(sizeof(*paths));
 
-	if (sessions)
-		memcpy(paths->sessions, sessions, sizeof(paths->sessions));
-	else
-		paths->path_id = path_id;
+	paths->set = *set;
 	paths->wait.command = command_new(manager, reply);
 	command_wait_begin(&paths->wait, manager, &manager->operations->path_waits, WAIT_S * 1000,
 			   poll_paths);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <assert.h>
 #include <errno.h>
 #include <json-c/json.h>
 #include <string.h>
@@ -167,8 +168,8 @@ static void reply_unchanged(struct call *call, const char *why)
 }
 
 /* Finishes a ReinstatePath call that has `wait`. @changed: the number of paths, or 0 to omit it. */
-static void await_paths(struct call *call, const bool *sessions, uint32_t path_id,
-			const char *unchanged, int changed)
+static void await_paths(struct call *call, const struct path_set *set, const char *unchanged,
+			int changed)
 {
 	const char *what = call_text(call, "path") ?: "paths";
 	const struct manager_reply reply = call_await(call, "path", what);
@@ -176,40 +177,53 @@ static void await_paths(struct call *call, const bool *sessions, uint32_t path_i
 	call_add_text(call, "unchanged", unchanged);
 	if (changed > 0)
 		call_add_number(call, "changed", (uint64_t)changed);
-	manager_paths_await(call_manager(call), sessions, path_id, &reply);
+	manager_paths_await(call_manager(call), set, &reply);
 }
 
-static void change_sessions(struct call *call, bool fail)
+/* Returns false if it has finished the call with an error. */
+static bool read_set(struct call *call, struct path_set *out)
 {
 	struct json_object *list = call_object(call, "sessions");
-	bool sessions[PLANE_SESSIONS_MAX] = { 0 };
-	const char *unchanged = fail ? "no path of a map is left to disable"
-				     : "no path is disabled";
+	const char *names[CALL_TEXTS_MAX];
 	struct fault fault = { 0 };
-	int count;
 
-	if (!list || call_text(call, "path")) {
-		call_invalid_parameter(call, "path",
-				       list ? "cannot be combined with sessions" : "is missing",
-				       "");
-		return;
-	}
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
+	static_assert(CALL_TEXTS_MAX <= PATH_SET_IDS_MAX, "a set must hold all named paths");
+	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
 		const int64_t id = json_object_get_int64(json_object_array_get_idx(list, i));
 
 		if (id < 0 || id >= PLANE_SESSIONS_MAX) {
 			call_invalid_parameter(call, "sessions", "has an invalid session ID", "");
-			return;
+			return false;
 		}
-		sessions[id] = true;
+		out->sessions[id] = true;
 	}
-	count = fail ? manager_paths_fail(call_manager(call), sessions, call_flag(call, "force"),
+	if (!call_texts(call, "paths", names, &out->id_count))
+		return false;
+	for (size_t i = 0; i < out->id_count; i++)
+		if (path_by_name(call_manager(call), NULL, names[i], &out->ids[i], &fault) < 0) {
+			call_fault(call, "path", names[i], &fault);
+			return false;
+		}
+	return true;
+}
+
+static void change_set(struct call *call, bool fail)
+{
+	const char *unchanged = fail ? "no path of a map is left to disable"
+				     : "no path is disabled";
+	struct path_set set = { 0 };
+	struct fault fault = { 0 };
+	int count;
+
+	if (!read_set(call, &set))
+		return;
+	count = fail ? manager_paths_fail(call_manager(call), &set, call_flag(call, "force"),
 					  &fault)
-		     : manager_paths_reinstate(call_manager(call), sessions, &fault);
+		     : manager_paths_reinstate(call_manager(call), &set, &fault);
 	if (count < 0)
 		call_fault(call, "session", "paths", &fault);
 	else if (call_flag(call, "wait"))
-		await_paths(call, sessions, 0, count == 0 ? unchanged : NULL, count);
+		await_paths(call, &set, count == 0 ? unchanged : NULL, count);
 	else if (count == 0)
 		reply_unchanged(call, unchanged);
 	else
@@ -244,25 +258,37 @@ static void reinstate_one(struct call *call)
 	else if (path.state == MANAGER_PATH_UP)
 		reply_unchanged(call, "the path is already usable");
 	else if (call_flag(call, "wait"))
-		await_paths(call, NULL, path.id, NULL, 0);
+		await_paths(call, &(struct path_set){ .ids = { path.id }, .id_count = 1 }, NULL, 0);
 	else
 		call_reply(call, NULL);
 }
 
-static void on_fail(struct call *call)
+static void change(struct call *call, bool fail)
 {
-	if (call_text(call, "path") && !call_object(call, "sessions"))
+	const bool has_path = call_text(call, "path");
+	const bool has_set = call_object(call, "sessions") || call_object(call, "paths");
+
+	if (has_path == has_set)
+		call_invalid_parameter(call, "path",
+				       has_set ? "cannot be combined with sessions or paths"
+					       : "is missing",
+				       "");
+	else if (has_set)
+		change_set(call, fail);
+	else if (fail)
 		fail_one(call);
 	else
-		change_sessions(call, true);
+		reinstate_one(call);
+}
+
+static void on_fail(struct call *call)
+{
+	change(call, true);
 }
 
 static void on_reinstate(struct call *call)
 {
-	if (call_text(call, "path") && !call_object(call, "sessions"))
-		reinstate_one(call);
-	else
-		change_sessions(call, false);
+	change(call, false);
 }
 
 const struct method methods_path[] = {

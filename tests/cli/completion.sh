@@ -15,6 +15,7 @@ touch "$work/secret.txt"
 candidates() { pathctl help --complete "$@" | cut -f1 | xargs; }
 equals "an optional argument is completed" "$(candidates top '')" mpath0
 equals "a second argument is completed" "$(candidates map switch mpath0 '')" "$(ctl path list --names)"
+equals "a repeated argument is completed" "$(candidates path fail lo '')" "$(ctl path list --names)"
 equals "an option's value is not counted as an argument" "$(candidates top --interval 2s '')" mpath0
 equals "there is no candidate after the last argument" "$(candidates top mpath0 '')" ''
 # shellcheck disable=SC2097,SC2098 # --socket gets the original value

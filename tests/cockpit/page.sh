@@ -127,7 +127,7 @@ step "a hostile alias is shown as text, without its direction override" 'press T
 	is "$(js "return document.querySelector(\".alias\").textContent")" "$markup???x" && lacks img'
 step "a hostile vendor and product are shown as text" 'press Overview && press "Details: mpath1" && see dd "<b>v <img src=x>" && lacks "img, b"'
 step "a map with a problem moves to the top" 'see "[data-map=mpath0]:first-child" &&
-	ctl path fail "$(query ".paths[0].name" path list mpath1)" && see "[data-map=mpath1]:first-child"'
+	ctl path fail --force "$(query ".paths[0].name" path list mpath1)" && see "[data-map=mpath1]:first-child"'
 
 # Replaces the description in each result that the page receives from now on.
 reword_results() {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 // The dialogs that change something. The daemon validates all input, and a dialog shows its errors. No dialog
-// sets `force`, so the daemon refuses to remove the last path of a map that is in use.
+// sets `force`, so the daemon refuses to remove the last usable path of a map.
 import { button, count, fault, h, row, table, update } from "./dom.js";
 import { Failure, call, change, runPr } from "./varlink.js";
 

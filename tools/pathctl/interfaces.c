@@ -108,33 +108,37 @@ void session_interface(struct json_object *session, char name[IF_NAMESIZE])
 
 /* ---- dependencies between interfaces ---- */
 
-static bool depends_on(const char *name, const char *lower, int depth)
+static uint64_t depends_on(const char *name, const char *const *lowers, size_t count, int depth)
 {
 	char path[300];
 	struct dirent *entry;
-	size_t lowers = 0;
-	size_t dependent = 0;
+	uint64_t direct = 0, indirect = 0;
+	bool all_down = true;
 	DIR *dir;
 	bool bond;
 
-	if (strcmp(name, lower) == 0)
-		return true;
+	for (size_t i = 0; i < count; i++)
+		if (lowers[i] && strcmp(name, lowers[i]) == 0)
+			direct |= 1ULL << i;
 	snprintf(path, sizeof(path), "/sys/class/net/%s/bonding", name);
 	bond = access(path, F_OK) == 0;
 	snprintf(path, sizeof(path), "/sys/class/net/%s", name);
 	dir = depth < NESTED_MAX ? opendir(path) : NULL;
 	if (!dir)
-		return false;
+		return direct;
 	while ((entry = readdir(dir)))
 		if (strncmp(entry->d_name, "lower_", 6) == 0) {
-			lowers++;
-			dependent += depends_on(entry->d_name + 6, lower, depth + 1);
+			const uint64_t found = depends_on(entry->d_name + 6, lowers, count,
+							  depth + 1);
+
+			indirect |= found;
+			all_down &= found != 0;
 		}
 	closedir(dir);
-	return bond ? lowers > 0 && dependent == lowers : dependent > 0;
+	return bond && !all_down ? direct : direct | indirect;
 }
 
-bool interface_depends_on(const char *name, const char *lower)
+uint64_t interface_depends_on(const char *name, const char *const *lowers, size_t count)
 {
-	return depends_on(name, lower, 0);
+	return depends_on(name, lowers, count, 0);
 }

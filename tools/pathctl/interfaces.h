@@ -4,6 +4,8 @@
 
 #include <net/if.h>
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 struct json_object;
 
@@ -14,9 +16,10 @@ bool is_hardware_session(struct json_object *row);
 void session_interface(struct json_object *session, char name[IF_NAMESIZE]);
 
 /**
- * interface_depends_on - whether interface @name goes down when interface @lower does.
+ * interface_depends_on - find those of the interfaces @lowers whose failure brings @name down.
+ * @count: at most 64; NULL entries are skipped
  *
- * This is true for @lower itself and for a VLAN or bridge on top of it. A bond goes down only if
- * all of its members do.
+ * An interface depends on itself, and a VLAN or bridge on the interfaces below it. A bond goes down
+ * only if all of its members do. Returns a bit for each index of @lowers, or 0 if @name stays up.
  */
-bool interface_depends_on(const char *name, const char *lower);
+uint64_t interface_depends_on(const char *name, const char *const *lowers, size_t count);

@@ -48,26 +48,47 @@ static enum status run_list(struct context *context, const struct arguments *arg
 	return show_list(context, arguments, "ListPaths", parameters, &path_table);
 }
 
-/* Adds the sessions that depend on @name as in `pathctl what-if`, or else @name as a path. */
-static enum status add_paths(struct context *context, const char *name,
+/* SESSION:LUN, PORTAL/LUN or a path ID, which `pathctl what-if` would take for a session. */
+static bool is_path_name(const char *name)
+{
+	return strchr(name, '/') || name[strspn(name, "0123456789:")] == '\0';
+}
+
+/* Adds the sessions that depend on the arguments as in `pathctl what-if`. The other arguments are paths. */
+static enum status add_paths(struct context *context, const struct arguments *arguments,
 			     struct json_object *parameters)
 {
-	const bool is_path = strchr(name, '/') || name[strspn(name, "0123456789:")] == '\0';
 	cleanup(json_putp) struct json_object *reply = NULL;
 	cleanup(json_putp) struct json_object *ids = json_object_new_array();
-	const enum status status = is_path ? STATUS_DONE
-					   : call_method(context, "ListSessions", NULL, &reply);
+	cleanup(json_putp) struct json_object *paths = json_object_new_array();
+	const char *objects[WHAT_IF_OBJECTS_MAX] = { 0 };
+	enum status status = STATUS_DONE;
+	uint64_t used = 0;
 
+	for (size_t i = 0; i < arguments->word_count; i++) {
+		if (is_path_name(arguments->words[i]))
+			continue;
+		objects[i] = arguments->words[i];
+		if (!reply && status == STATUS_DONE)
+			status = call_method(context, "ListSessions", NULL, &reply);
+	}
 	for (size_t i = 0; i < length_of(reply, "sessions"); i++) {
 		struct json_object *session = element_of(reply, "sessions", i);
+		const uint64_t found = what_if_affects(session, objects, arguments->word_count);
 
-		if (what_if_affects(session, name))
+		if (found)
 			json_object_array_add(ids, json_object_new_int64(number_of(session, "id")));
+		used |= found;
 	}
-	if (json_object_array_length(ids) > 0)
+	for (size_t i = 0; i < arguments->word_count; i++)
+		if (!(used >> i & 1))
+			json_object_array_add(paths, json_object_new_string(arguments->words[i]));
+	if (used)
 		json_object_object_add(parameters, "sessions", take(ids));
-	else
-		json_add_text(parameters, "path", name);
+	if (!used && arguments->word_count == 1)
+		json_add_text(parameters, "path", arguments->words[0]);
+	else if (json_object_array_length(paths) > 0)
+		json_object_object_add(parameters, "paths", take(paths));
 	return status;
 }
 
@@ -84,7 +105,7 @@ static enum status change(struct context *context, const struct arguments *argum
 			  const char *method)
 {
 	cleanup(json_putp) struct json_object *parameters = json_object_new_object();
-	const enum status status = add_paths(context, arguments_word(arguments, 0), parameters);
+	const enum status status = add_paths(context, arguments, parameters);
 
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	json_add_flag(parameters, "wait", strcmp(method, "ReinstatePath") == 0);
@@ -117,14 +138,16 @@ static const struct option_spec fail_options[] = {
 static const struct verb verbs[] = {
 	{ "list", "[MAP]", 0, 1, "List the paths of one or all maps", NULL, path_list_options,
 	  run_list },
-	{ "fail", "PATH|INTERFACE|PORTAL", 1, 1, "Disable paths until they are reinstated",
+	{ "fail", "PATH|INTERFACE|PORTAL...", 1, WHAT_IF_OBJECTS_MAX,
+	  "Disable paths until they are reinstated",
 	  "PATH is SESSION:LUN or a disk, as shown by `pathctl path list`, or PORTAL/LUN. I/O in flight "
 	  "on the path is not lost, and new I/O uses the other paths.\n\n"
 	  "An interface or portal selects all of its current paths, for example for the maintenance of a "
-	  "switch. Without --force, nothing changes if a map or a plain disk would lose its last "
+	  "switch. For a controller, name all of its addresses. Without --force, nothing changes if a map or a plain disk would lose its last "
 	  "usable path. A reboot reinstates all paths.",
 	  fail_options, run_fail },
-	{ "reinstate", "PATH|INTERFACE|PORTAL", 1, 1, "Check paths and use them again if they work",
+	{ "reinstate", "PATH|INTERFACE|PORTAL...", 1, WHAT_IF_OBJECTS_MAX,
+	  "Check paths and use them again if they work",
 	  "Applies to a path that was disabled with `pathctl path fail`, or that is marginal "
 	  "because it failed repeatedly. Fails if a path does not work within 20 seconds. The path "
 	  "then stays enabled, and is used as soon as it works.",

@@ -164,14 +164,6 @@ static bool is_host_of(const char *host, const char *portal)
 	       strncasecmp(host, portal + bracketed, length) == 0;
 }
 
-static bool matches_nic(struct json_object *session, const char *name)
-{
-	char interface[IF_NAMESIZE];
-
-	session_interface(session, interface);
-	return interface[0] && interface_depends_on(interface, name);
-}
-
 /* @name is a session, a portal, an address or target of a storage host, or a local adapter. */
 static bool matches_host(struct json_object *session, const char *name)
 {
@@ -184,13 +176,20 @@ static bool matches_host(struct json_object *session, const char *name)
 	       strcmp(name, text_of(session, "adapter")) == 0;
 }
 
-bool what_if_affects(struct json_object *session, const char *name)
+uint64_t what_if_affects(struct json_object *session, const char *const *names, size_t count)
 {
-	return matches_host(session, name) || matches_nic(session, name);
+	char interface[IF_NAMESIZE];
+	uint64_t found;
+
+	session_interface(session, interface);
+	found = interface[0] ? interface_depends_on(interface, names, count) : 0;
+	for (size_t i = 0; i < count; i++)
+		if (names[i] && matches_host(session, names[i]))
+			found |= 1ULL << i;
+	return found;
 }
 
 struct lost_sessions {
-	size_t count;
 	bool sessions[SESSIONS_MAX]; /* indexed by session ID */
 };
 
@@ -202,22 +201,31 @@ static bool session_is_lost(const void *owner, struct json_object *path)
 	return session >= 0 && session < SESSIONS_MAX && lost_sessions->sessions[session];
 }
 
-static void choose(struct json_object *reply, const char *name, struct lost_sessions *out)
+/* Returns an argument that affects no session, or NULL. Ignoring a typing error would hide a risk. */
+static const char *choose(struct json_object *reply, const struct arguments *arguments,
+			  struct lost_sessions *out)
 {
+	uint64_t used = 0;
+
 	for (size_t i = 0; i < length_of(reply, "sessions"); i++) {
 		struct json_object *session = element_of(reply, "sessions", i);
 		const int64_t id = number_of(session, "id");
+		const uint64_t found = what_if_affects(session, arguments->words,
+						       arguments->word_count);
 
-		if (id < 0 || id >= SESSIONS_MAX || !what_if_affects(session, name))
+		if (id < 0 || id >= SESSIONS_MAX || !found)
 			continue;
 		out->sessions[id] = true;
-		out->count++;
+		used |= found;
 	}
+	for (size_t i = 0; i < arguments->word_count; i++)
+		if (!(used >> i & 1))
+			return arguments->words[i];
+	return NULL;
 }
 
 static enum status run(struct context *context, const struct arguments *arguments)
 {
-	const char *name = arguments_word(arguments, 0);
 	cleanup(freep) struct lost_sessions *lost_sessions = calloc(1, sizeof(*lost_sessions));
 	struct json_object *sessions = NULL;
 	struct json_object *paths = NULL;
@@ -227,8 +235,9 @@ static enum status run(struct context *context, const struct arguments *argument
 		return report_error(context, NULL, "out of memory");
 	status = call_method(context, "ListSessions", NULL, &sessions);
 	if (status == STATUS_DONE) {
-		choose(sessions, name, lost_sessions);
-		if (lost_sessions->count == 0)
+		const char *name = choose(sessions, arguments, lost_sessions);
+
+		if (name)
 			status = report_error(
 				context, "`pathctl session list` shows the sessions",
 				"%s is not the number, interface, portal, address, target or adapter of any session",
@@ -253,10 +262,11 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct verb verbs[] = {
-	{ "", "OBJECT", 1, 1, "Show which volumes a failure would affect",
+	{ "", "OBJECT...", 1, WHAT_IF_OBJECTS_MAX, "Show which volumes a failure would affect",
 	  "OBJECT is a local network interface, a portal (ADDRESS:PORT), the address of a storage "
 	  "host, a target, a session, or a local adapter such as host7 or iser. An interface includes the "
-	  "VLANs and bridges on it, and a bond fails only if its last member fails.",
+	  "VLANs and bridges on it, and a bond fails only if its last member fails.\n\n"
+	  "Several objects are assumed to fail together. For a controller, name all of its addresses.",
 	  NULL, run },
 	{ 0 },
 };

@@ -2,6 +2,10 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define WHAT_IF_OBJECTS_MAX 64 /* the bits in the result of what_if_affects() */
 
 struct json_object;
 struct screen;
@@ -21,5 +25,10 @@ struct json_object *what_if_evaluate(struct json_object *paths,
 
 void what_if_print(const struct screen *screen, struct json_object *reply);
 
-/** Returns whether a Session depends on @name: an interface, portal, address, target or adapter. */
-bool what_if_affects(struct json_object *session, const char *name);
+/**
+ * what_if_affects - determine whether a Session is lost if all objects in @names fail together.
+ * @names: interfaces, portals, addresses, targets or adapters; NULL entries are skipped
+ *
+ * Returns a bit for each index of @names that causes the loss, or 0 if the session survives.
+ */
+uint64_t what_if_affects(struct json_object *session, const char *const *names, size_t count);

@@ -3,11 +3,20 @@
 #pragma once
 
 #include "core/manager-types.h"
+#include "pathd/plane.h"
+
+#define PATH_SET_IDS_MAX 64 /* our limit */
+
+/** All paths of some sessions, and some single paths. */
+struct path_set {
+	bool sessions[PLANE_SESSIONS_MAX]; /* indexed by session ID */
+	uint32_t ids[PATH_SET_IDS_MAX];
+	size_t id_count;
+};
 
 /**
  * manager_path_fail - disable a path until it is reinstated. This is not stored.
- * @force: proceed even if it is the last usable path of a map that is in use, or that may be in use
- *   because the data plane has not checked yet. Without it, this fails with -EBUSY.
+ * @force: proceed even if it is the last usable path of a map. Without it, this fails with -EBUSY.
  */
 int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, struct fault *fault);
 
@@ -18,21 +27,20 @@ int manager_path_fail(struct manager *manager, uint32_t path_id, bool force, str
 int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fault *fault);
 
 /**
- * manager_paths_fail - disable those paths of some sessions that are in a map.
- * @sessions: PLANE_SESSIONS_MAX flags, indexed by session ID
- * @force: proceed even if a map or a plain disk, in use or not, loses its last usable path. Without
- *   it, this fails with -EBUSY and changes nothing.
+ * manager_paths_fail - disable those paths of @set that are in a map. A failure changes nothing.
+ * @force: proceed even if a map or a plain disk loses its last usable path. Without it, this fails
+ *   with -EBUSY.
  *
  * Returns the number of paths that it has changed, or a negative errno.
  */
-int manager_paths_fail(struct manager *manager, const bool *sessions, bool force,
+int manager_paths_fail(struct manager *manager, const struct path_set *set, bool force,
 		       struct fault *fault);
 
 /**
- * manager_paths_reinstate - undo the disabling or the marginal state of the paths of some sessions.
- * Each path is probed before it is used.
- * @sessions: PLANE_SESSIONS_MAX flags, indexed by session ID
+ * manager_paths_reinstate - undo the disabling or the marginal state of the paths of @set. Each
+ * path is probed before it is used.
  *
- * Returns the number of paths that it has reinstated, or -ENOENT if a session does not exist.
+ * Returns the number of paths that it has reinstated, or -ENOENT if a session or path does not exist.
  */
-int manager_paths_reinstate(struct manager *manager, const bool *sessions, struct fault *fault);
+int manager_paths_reinstate(struct manager *manager, const struct path_set *set,
+			    struct fault *fault);

@@ -211,13 +211,15 @@ static void offer_argument(const struct completion *completion)
 {
 	const struct verb *verb = completion->verb;
 	const char *name = verb->words;
+	const bool repeats_first = !strchr(name, ' ') && strstr(name, "...");
+	const size_t position = repeats_first ? 0 : completion->position;
 	char subject[64];
 
 	snprintf(subject, sizeof(subject), "%s %s %zu", completion->noun->name,
-		 *verb->name ? verb->name : "-", completion->position + 1);
+		 *verb->name ? verb->name : "-", position + 1);
 	if (completion->position >= verb->max_args || offer_source(completion, subject))
 		return;
-	for (size_t i = 0; i < completion->position; i++)
+	for (size_t i = 0; i < position; i++)
 		name += strcspn(name, " ") + (strchr(name, ' ') != NULL);
 	name += *name == '[';
 	snprintf(subject, sizeof(subject), "%.*s", (int)strcspn(name, " |]"), name);

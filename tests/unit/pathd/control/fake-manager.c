@@ -266,20 +266,23 @@ int manager_path_reinstate(struct manager *manager, uint32_t path_id, struct fau
 	return immediate_result(manager, fault);
 }
 
-int manager_paths_fail(struct manager *manager, const bool *sessions, bool force,
+int manager_paths_fail(struct manager *manager, const struct path_set *set, bool force,
 		       struct fault *fault)
 {
-	note(manager, "paths_fail %d%d%d force=%d", sessions[0], sessions[1], sessions[2], force);
+	note(manager, "paths_fail %d%d%d ids=%u,%u force=%d", set->sessions[0], set->sessions[1],
+	     set->sessions[2], set->ids[0], set->ids[1], force);
 	return immediate_result(manager, fault);
 }
 
-int manager_paths_reinstate(struct manager *manager, const bool *sessions, struct fault *fault)
+int manager_paths_reinstate(struct manager *manager, const struct path_set *set,
+			    struct fault *fault)
 {
-	note(manager, "paths_reinstate %d%d%d", sessions[0], sessions[1], sessions[2]);
+	note(manager, "paths_reinstate %d%d%d ids=%u,%u", set->sessions[0], set->sessions[1],
+	     set->sessions[2], set->ids[0], set->ids[1]);
 	return immediate_result(manager, fault);
 }
 
-void manager_paths_await(struct manager *manager, const bool *sessions, uint32_t path_id,
+void manager_paths_await(struct manager *manager, const struct path_set *set,
 			 const struct manager_reply *reply)
 {
 	defer_reply(manager, reply, NULL);

@@ -372,7 +372,29 @@ static void fail_and_reinstate_a_path(void **state)
 	fixture_run(fixture, has_four_live_paths);
 }
 
-static void the_last_path_of_a_used_map_is_not_failed(void **state)
+static void a_set_of_paths_is_failed_completely_or_not_at_all(void **state)
+{
+	struct fixture *fixture = *state;
+	struct path_set set = { .id_count = 2 };
+	const struct plane_path *paths;
+	struct fault fault = { 0 };
+
+	fixture_log_in(fixture, NULL);
+	paths = fixture_map(fixture, NULL)->paths;
+	set.sessions[paths[0].session_id] = set.sessions[paths[1].session_id] = true;
+	set.ids[0] = paths[2].path_id;
+	set.ids[1] = paths[3].path_id;
+	assert_int_equal(manager_paths_fail(fixture->manager, &set, false, &fault), -EBUSY);
+	set.ids[1] = 999;
+	assert_int_equal(manager_paths_fail(fixture->manager, &set, true, &fault), -ENOENT);
+	set.id_count = 1;
+	/* Paths that the failed calls had disabled would not be counted. */
+	assert_int_equal(manager_paths_fail(fixture->manager, &set, false, &fault), 3);
+	assert_int_equal(manager_paths_reinstate(fixture->manager, &set, &fault), 3);
+	fixture_run(fixture, has_four_live_paths);
+}
+
+static void the_last_path_of_a_map_is_not_failed(void **state)
 {
 	struct fixture *fixture = *state;
 	struct fault fault = { 0 };
@@ -381,7 +403,6 @@ static void the_last_path_of_a_used_map_is_not_failed(void **state)
 	fixture->portals_listed = 1;
 	fixture_log_in(fixture, NULL);
 	path_id = fixture_map(fixture, NULL)->paths[0].path_id;
-	fixture->events->map_clients(fixture->manager, fixture_map(fixture, NULL)->id, 2);
 	assert_int_equal(manager_path_fail(fixture->manager, path_id, false, &fault), -EBUSY);
 	assert_int_equal(manager_path_fail(fixture->manager, path_id, true, &fault), 0);
 	/* A session id would mean nothing to a later reader of the log. */
@@ -974,7 +995,8 @@ int main(void)
 		ROW(check_timeout_fails_no_path_that_completes_io),
 		ROW(weights_follow_the_portal_over_a_restart),
 		ROW(fail_and_reinstate_a_path),
-		ROW(the_last_path_of_a_used_map_is_not_failed),
+		ROW(a_set_of_paths_is_failed_completely_or_not_at_all),
+		ROW(the_last_path_of_a_map_is_not_failed),
 		ROW(rescan_resizes_map_of_grown_lun),
 		ROW(concurrent_rescans_both_succeed),
 		ROW(capacity_unit_attention_resizes_the_map),

@@ -215,6 +215,7 @@ static const struct call_row call_rows[] = {
 	  CALL("DetachLun", "\"target\":\"iqn.a\",\"lun\":0,\"wait_ms\":120000") },
 	{ "path list data --session 2", CALL("ListPaths", "\"session\":2,\"map\":\"data\"") },
 	{ "path fail 0:1", CALL("FailPath", "\"path\":\"0:1\"") },
+	{ "path fail 0:1 1:1", CALL("FailPath", "\"paths\":[\"0:1\",\"1:1\"]") },
 	{ "path reinstate 0:1", CALL("ReinstatePath", "\"path\":\"0:1\",\"wait\":true") },
 	{ "policy set data failover --preferred 0:1 --primary 0:1 --standby 1:1,2:1",
 	  CALL("SetPolicy",
