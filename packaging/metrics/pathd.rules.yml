@@ -25,6 +25,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has a problem with {{ $labels.what }}"
           description: Run `pathctl status` for the cause and a suggested fix, or `pathctl history` if the problem comes and goes.
+      # Maps are matched by WWID, because each node has its own names for them.
+      - alert: PathdFewerPaths
+        expr: |
+          max by (instance, map, wwid) (pathd_map_info * on (instance, map) group_left () pathd_map_paths_usable)
+            < on (wwid) group_left ()
+          max by (wwid) (pathd_map_info * on (instance, map) group_left () pathd_map_paths_usable)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has fewer usable paths ({{ $value }}) to map {{ $labels.map }} than another node"
+          description: Compare `pathctl path list` on the nodes, and check the logins and the array's LUN mapping.
       - alert: PathdWriteDrainTimeout
         expr: increase(pathd_write_drain_timeouts_total[1h]) > 0
         labels: {severity: warning}

@@ -49,3 +49,26 @@ tests:
             exp_annotations:
               summary: I/O fails on a because of interface eth2
               description: Run `pathctl status` for the cause, the affected volumes and a suggested fix.
+  # Three nodes share LUN w1 under different names. Node b always lacks two paths, and node c lacks one for ten
+  # minutes. Only node c has LUN w2, under the name that node a uses for w1.
+  - interval: 1m
+    input_series:
+      - {series: 'pathd_map_info{instance="a",map="mpath0",wwid="w1"}', values: '1x30'}
+      - {series: 'pathd_map_info{instance="b",map="data",wwid="w1",policy="failover"}', values: '1x9 stale'}
+      - {series: 'pathd_map_info{instance="b",map="data",wwid="w1",policy="round-robin"}', values: '_x9 1x21'}
+      - {series: 'pathd_map_info{instance="c",map="mpath1",wwid="w1"}', values: '1x30'}
+      - {series: 'pathd_map_info{instance="c",map="mpath0",wwid="w2"}', values: '1x30'}
+      - {series: 'pathd_map_paths_usable{instance="a",map="mpath0"}', values: '4x30'}
+      - {series: 'pathd_map_paths_usable{instance="b",map="data"}', values: '2x20 4x10'}
+      - {series: 'pathd_map_paths_usable{instance="c",map="mpath1"}', values: '4x7 3x9 4x12'}
+      - {series: 'pathd_map_paths_usable{instance="c",map="mpath0"}', values: '1x30'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: PathdFewerPaths, exp_alerts: []}
+      - eval_time: 15m
+        alertname: PathdFewerPaths
+        exp_alerts:
+          - exp_labels: {instance: b, map: data, wwid: w1, severity: warning}
+            exp_annotations:
+              summary: b has fewer usable paths (2) to map data than another node
+              description: Compare `pathctl path list` on the nodes, and check the logins and the array's LUN mapping.
+      - {eval_time: 25m, alertname: PathdFewerPaths, exp_alerts: []}
