@@ -54,12 +54,6 @@ void dsm_disk_on_response(struct dsm_disk *disk, const struct dsm_caller_request
 		on_data(disk, request->action, event->data, event->data_length);
 }
 
-static bool is_known_to_lack(const struct dsm_disk *disk, uint64_t key)
-{
-	return disk->keys_are_current && disk->keys.count == disk->keys.total &&
-	       scsi_pr_keys_count(&disk->keys, disk->key_data, key) == 0;
-}
-
 /* The LUN may list the key only because a REGISTER of unknown outcome has followed a fence. */
 static bool has_declined_key(const struct dsm_caller *caller)
 {
@@ -76,8 +70,7 @@ static bool has_declined_key(const struct dsm_caller *caller)
 enum dsm_disk_state dsm_disk_update(struct dsm_disk *disk, const struct dsm_caller *caller,
 				    uint64_t key, bool must_reboot)
 {
-	const bool has_key = key != 0 && caller->record.key == key &&
-			     !is_known_to_lack(disk, key) && !has_declined_key(caller);
+	const bool has_key = key != 0 && caller->record.key == key && !has_declined_key(caller);
 
 	if (must_reboot || (disk->had_key && !has_key))
 		return DSM_DISK_FENCED;

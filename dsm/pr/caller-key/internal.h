@@ -43,6 +43,8 @@ void caller_set_key(struct dsm_caller *caller, uint32_t sender, uint64_t key, ui
 void caller_drop_key(struct dsm_caller *caller);
 /** Gives up a REGISTER of unknown outcome. Its port is corrected when it returns. */
 void caller_abandon_change(struct dsm_caller *caller);
+/** Has the key of each path tested again. I/O continues meanwhile. */
+void caller_recheck_paths(struct dsm_caller *caller);
 
 /* next.c */
 /** Sets @caller->next to the first missing step, if there is one. */

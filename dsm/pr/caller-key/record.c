@@ -125,3 +125,10 @@ void caller_drop_key(struct dsm_caller *caller)
 	record->key = record->holder = record->type = 0;
 	record->adopted = false;
 }
+
+void caller_recheck_paths(struct dsm_caller *caller)
+{
+	caller_for_each_path(path, caller)
+		path->recheck = true;
+	caller->lun.current = false;
+}

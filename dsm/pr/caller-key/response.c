@@ -45,8 +45,7 @@ static enum result classify(const struct dsm_caller *caller, const struct dsm_ou
 	/* ASC 25h: the LUN is not mapped to this path, so its keys are unknown. */
 	if (sense->key == SCSI_KEY_ILLEGAL_REQUEST)
 		return sense->asc == 0x25 ? RESULT_NOT_EXECUTED : RESULT_ILLEGAL;
-	if (caller->config.registers_despite_error && caller_is_register(&caller->next.request) &&
-	    sense->key == SCSI_KEY_NOT_READY && sense->asc == 0x08)
+	if (caller_is_register(&caller->next.request) && dsm_caller_is_false_error(caller, sense))
 		return RESULT_GOOD;
 	return RESULT_UNKNOWN;
 }
@@ -243,10 +242,29 @@ static bool retry_read(struct dsm_caller *caller, struct dsm_caller_path *path, 
 	return result == RESULT_NOT_EXECUTED;
 }
 
-static void on_request(struct dsm_caller *caller, struct dsm_caller_path *path, enum result result,
-		       const struct dsm_outcome *outcome)
+/*
+ * Returns whether a path that has the key has returned a complete list of keys without it. Either the
+ * key is lost, or the list is wrong: LIO responds for an empty substitute after LUN 0 was unmapped.
+ */
+static bool omits_key(const struct dsm_caller *caller, const struct dsm_caller_path *path,
+		      const struct dsm_caller_event *event)
 {
-	const bool delivered = outcome->transport == DSM_TRANSPORT_DELIVERED;
+	const struct dsm_caller_request *request = &caller->next.request;
+	const bool reads_keys = request->kind == DSM_CALLER_IN &&
+				request->action == SCSI_PR_READ_KEYS;
+	struct scsi_pr_keys keys;
+
+	if (!reads_keys || path->key != DSM_CALLER_KEY_PRESENT ||
+	    scsi_pr_keys_decode(event->data, event->data_length, &keys) < 0)
+		return false;
+	return keys.count == keys.total &&
+	       scsi_pr_keys_count(&keys, event->data, caller->record.key) == 0;
+}
+
+static void on_request(struct dsm_caller *caller, struct dsm_caller_path *path, enum result result,
+		       const struct dsm_caller_event *event)
+{
+	const bool delivered = event->outcome.transport == DSM_TRANSPORT_DELIVERED;
 	const bool changes = caller->next.request.kind == DSM_CALLER_OUT;
 	const bool releases_unknown_key = changes &&
 					  caller->next.request.action == SCSI_PR_RELEASE &&
@@ -263,6 +281,13 @@ static void on_request(struct dsm_caller *caller, struct dsm_caller_path *path, 
 	/* A path that is not the holder also returns GOOD. Repeat it now that the key is known. */
 	if (result == RESULT_GOOD && releases_unknown_key)
 		return;
+	/* Only the test of each path decides whether the key is lost. The read is then repeated. */
+	if (result == RESULT_GOOD && !caller->call.has_tested_paths &&
+	    omits_key(caller, path, event)) {
+		caller->call.has_tested_paths = true;
+		caller_recheck_paths(caller);
+		return;
+	}
 	caller->call.state = DSM_CALLER_EXECUTED;
 	caller->result = delivered ? 0 : -ENODATA;
 	caller->todo |= DSM_CALLER_DO_SAVE;
@@ -279,7 +304,7 @@ void caller_on_response(struct dsm_caller *caller, const struct dsm_caller_event
 	if (!path || path->login != caller->next.path.login)
 		path = &caller->next.path;
 	if (caller->next.step == DSM_CALLER_STEP_REQUEST) {
-		on_request(caller, path, result, &event->outcome);
+		on_request(caller, path, result, event);
 	} else if (caller->next.step == DSM_CALLER_STEP_MOVE) {
 		on_change(caller, path, result);
 		if (result != RESULT_GOOD)

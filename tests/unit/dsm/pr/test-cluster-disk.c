@@ -8,15 +8,11 @@
 #include <cmocka.h>
 
 #include "base/array.h"
-#include "base/bytes.h"
 
 #include "pathd/dsm-cluster-disk.h"
 
 #define OWN 0xaabbccddeeff0001
 #define PEER 0xaabbccddeeff0002
-
-/* The last response to a client. */
-enum response { NO_RESPONSE, LISTS_OWN, LACKS_OWN, TRUNCATED, SHORT_READ, FAILED_READ, CHANGED };
 
 static const struct row {
 	const char *name;
@@ -24,7 +20,6 @@ static const struct row {
 	bool has_had_key; /* afterwards */
 	uint64_t registered;
 	enum dsm_caller_path_key path;
-	enum response response;
 	bool had_key, must_reboot, lacks_ids;
 } rows[] = {
 	{ "a disk without a key is unregistered", DSM_DISK_UNREGISTERED,
@@ -34,49 +29,44 @@ static const struct row {
 	{ "a node without IDs is unregistered", DSM_DISK_UNREGISTERED, .lacks_ids = true },
 	{ "a stored key is joined, but has not been had before its test", DSM_DISK_JOINED,
 	  .registered = OWN },
-	{ "a key on a path has been had", DSM_DISK_JOINED, true, OWN, DSM_CALLER_KEY_PRESENT,
-	  .response = LISTS_OWN },
+	{ "a key on a path has been had", DSM_DISK_JOINED, true, OWN,
+	  .path = DSM_CALLER_KEY_PRESENT },
 	{ "a reconnect is no loss", DSM_DISK_JOINED, true, OWN, .had_key = true },
 	{ "a dropped key requires a reboot", DSM_DISK_FENCED, true, .had_key = true },
-	{ "an unlisted key requires a reboot", DSM_DISK_FENCED, true, OWN, DSM_CALLER_KEY_PRESENT,
-	  LACKS_OWN, .had_key = true },
-	{ "a key that was removed before the boot requires none", DSM_DISK_UNREGISTERED,
-	  .registered = OWN, .response = LACKS_OWN },
-	{ "a listed key that all paths have declined is lost", DSM_DISK_FENCED, true, OWN,
-	  DSM_CALLER_KEY_DECLINED, LISTS_OWN, .had_key = true },
+	{ "a key that was removed before the boot requires none", .state = DSM_DISK_UNREGISTERED },
+	{ "a key that all paths have declined is lost", DSM_DISK_FENCED, true, OWN,
+	  DSM_CALLER_KEY_DECLINED, .had_key = true },
 	{ "after a reboot, such a key needs an unfence", DSM_DISK_UNREGISTERED, .registered = OWN,
-	  .path = DSM_CALLER_KEY_DECLINED, .response = LISTS_OWN },
-	{ "a truncated list may contain the key", DSM_DISK_JOINED, true, OWN, .response = TRUNCATED,
-	  .had_key = true },
-	{ "a client's short read is ignored", DSM_DISK_JOINED, true, OWN, .response = SHORT_READ,
-	  .had_key = true },
-	{ "a failed read is ignored", DSM_DISK_JOINED, true, OWN, .response = FAILED_READ,
-	  .had_key = true },
-	{ "a list from before a REGISTER is ignored", DSM_DISK_JOINED, true, OWN,
-	  DSM_CALLER_KEY_PRESENT, .response = CHANGED },
+	  .path = DSM_CALLER_KEY_DECLINED },
 	{ "a loss on another disk fences this one", DSM_DISK_FENCED, .registered = OWN,
 	  .path = DSM_CALLER_KEY_PRESENT, .must_reboot = true },
 };
 
-static void respond(struct dsm_disk *disk, enum response response)
+static void only_a_full_read_replaces_the_keys(void **state)
 {
-	const struct dsm_caller_request read = { DSM_CALLER_IN, SCSI_PR_READ_KEYS,
-						 .allocation_bytes = response == SHORT_READ
-									     ? 16
-									     : SCSI_PR_IN_MAX };
+	static const uint8_t data[16] = { [7] = 8 };
 	const struct dsm_caller_request change = { DSM_CALLER_OUT, .action = SCSI_PR_REGISTER };
-	uint8_t data[16] = { [7] = response == TRUNCATED ? 16 : 8 };
-	const struct dsm_caller_event event = {
-		.outcome = { .transport = DSM_TRANSPORT_DELIVERED,
-			     .status = response == FAILED_READ ? SCSI_BUSY : SCSI_GOOD },
+	struct dsm_caller_request read = { DSM_CALLER_IN, SCSI_PR_READ_KEYS,
+					   .allocation_bytes = sizeof(data) };
+	struct dsm_caller_event event = {
+		.outcome = { .transport = DSM_TRANSPORT_DELIVERED, .status = SCSI_GOOD },
 		.data = data,
 		.data_length = sizeof(data),
 	};
+	struct dsm_disk disk = { 0 };
 
-	put_be64(data + 8, response == LISTS_OWN ? OWN : PEER);
-	dsm_disk_on_response(disk, &read, &event);
-	if (response == CHANGED)
-		dsm_disk_on_response(disk, &change, &event);
+	dsm_disk_on_response(&disk, &read, &event);
+	assert_false(disk.keys_are_current);
+	read.allocation_bytes = SCSI_PR_IN_MAX;
+	event.outcome.status = SCSI_BUSY;
+	dsm_disk_on_response(&disk, &read, &event);
+	assert_false(disk.keys_are_current);
+	event.outcome.status = SCSI_GOOD;
+	dsm_disk_on_response(&disk, &read, &event);
+	assert_true(disk.keys_are_current);
+	assert_int_equal(disk.keys.count, 1);
+	dsm_disk_on_response(&disk, &change, &event);
+	assert_false(disk.keys_are_current);
 }
 
 static void check_row(void **state)
@@ -89,8 +79,6 @@ static void check_row(void **state)
 	};
 	struct dsm_disk disk = { .had_key = row->had_key };
 
-	if (row->response != NO_RESPONSE)
-		respond(&disk, row->response);
 	assert_int_equal(dsm_disk_update(&disk, &caller, row->lacks_ids ? 0 : OWN,
 					 row->must_reboot),
 			 row->state);
@@ -129,14 +117,15 @@ static void only_a_response_or_a_rejection_settles_the_capabilities(void **state
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 1] = {
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
+		cmocka_unit_test(only_a_full_read_replaces_the_keys),
 		cmocka_unit_test(only_a_response_or_a_rejection_settles_the_capabilities),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		tests[i + 1].name = rows[i].name;
-		tests[i + 1].test_func = check_row;
-		tests[i + 1].initial_state = (void *)&rows[i];
+		tests[i + 2].name = rows[i].name;
+		tests[i + 2].test_func = check_row;
+		tests[i + 2].initial_state = (void *)&rows[i];
 	}
 	return cmocka_run_group_tests_name("cluster disk", tests, NULL, NULL);
 }

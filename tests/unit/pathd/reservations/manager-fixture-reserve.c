@@ -77,6 +77,18 @@ static void fill_result(struct plane_result *result, const struct sim_response *
 	put_be16(result->sense + 12, response->code);
 }
 
+static void run_on_substitute(struct plane_command *command, struct plane_result *result)
+{
+	const struct sim_response write_protected = { .status = SCSI_CHECK_CONDITION,
+						      .key = SCSI_KEY_DATA_PROTECT,
+						      .code = 0x2700 };
+	const struct sim_response empty_list = { .status = SCSI_GOOD, .data_length = 8 };
+
+	if (!command->data_out)
+		memset(command->data, 0, empty_list.data_length);
+	fill_result(result, command->data_out ? &write_protected : &empty_list);
+}
+
 static void run_command(struct fixture_reserve *reserve, const struct sent *sent,
 			struct plane_result *result)
 {
@@ -101,6 +113,10 @@ static void run_command(struct fixture_reserve *reserve, const struct sent *sent
 		fill_result(result, &(struct sim_response){ .status = SCSI_CHECK_CONDITION,
 							    .key = SCSI_KEY_ILLEGAL_REQUEST,
 							    .code = 0x2500 });
+		return;
+	}
+	if (reserve->substitutes >> command->session_id & 1) {
+		run_on_substitute(command, result);
 		return;
 	}
 	login = login_of(reserve, lun, command->session_id);

@@ -29,6 +29,7 @@ struct fixture_reserve {
 	char initiator[ISCSI_NAME_SIZE];
 	bool hold;            /* hold PERSISTENT RESERVE OUT until fixture_reserve_resume() */
 	bool unmapped;        /* fail reservation commands with LOGICAL UNIT NOT SUPPORTED */
+	uint32_t substitutes; /* bit N: session N reaches an empty, write-protected LUN, as on LIO */
 	unsigned int held;    /* number of such commands waiting */
 	unsigned int changes; /* PERSISTENT RESERVE OUT commands executed */
 	bool unconfirmed;     /* a table enabled a path before its key was confirmed */

@@ -358,6 +358,22 @@ static void briefly_unmapped_lun_is_no_fence(void **state)
 	assert_string_equal(field_of(0, "/0/state"), "joined");
 }
 
+static void empty_substitute_lun_is_no_fence(void **state)
+{
+	log_in_and_join();
+	for (uint32_t session = 1; session <= 4; session++) {
+		reserve->substitutes = ~(1U << session);
+		run_ms(10000);
+		assert_string_equal(field_of(0, "/0/state"), "joined");
+		assert_string_equal(field_of(0, "/0/keys/0/node"), "1");
+	}
+	reserve->substitutes = UINT32_MAX;
+	RUN_UNTIL(paths_of(0) == 0);
+	assert_string_equal(field_of(0, "/0/state"), "joined");
+	reserve->substitutes = 0;
+	RUN_UNTIL(paths_of(0) == 4);
+}
+
 static void member_gets_access_after_a_reboot(void **state)
 {
 	log_in_and_join();
@@ -936,6 +952,7 @@ int main(void)
 		ENGINE(path_can_be_removed_while_it_registers),
 		ENGINE(unit_attention_of_a_reservation_command_reaches_the_path),
 		ENGINE(briefly_unmapped_lun_is_no_fence),
+		ENGINE(empty_substitute_lun_is_no_fence),
 		ENGINE(member_gets_access_after_a_reboot),
 		ENGINE(leave_requires_no_reboot),
 		ENGINE(loss_of_one_key_blocks_all_cluster_disks),
