@@ -76,7 +76,7 @@ mutant "a join does not check that its node is a member" $join \
 mutant "a first join ignores the LUN's users" $join \
 	'result = check_unused_if_reserved(lun);' 'result = 0;'
 mutant "a member registers again" $join \
-	'lun->map.state != DSM_DISK_JOINED && lun_register' 'lun_register'
+	'if (lun->map.state != DSM_DISK_JOINED)' ''
 mutant "an unfence does not reserve" $join \
 	'->fault->code : lun_reserve(lun);' '->fault->code : 0;'
 exit $failed

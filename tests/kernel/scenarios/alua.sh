@@ -79,7 +79,7 @@ check "sg_persist registers the node's key with ALL_TG_PT" sg_persist --out --re
 	--param-alltgpt "/dev/$(disks_of 1)"
 refused "pr join refuses a key that this node has not registered" "another host has registered" 6 pr join "$map"
 # LIO changes such a registration only through a command with ALL_TG_PT.
-refused "pr join --force reports that the LUN rejects it" rejected 7 pr join "$map" --force
+refused "pr join --force names the remedy" "rejects REGISTER.*--param-alltgpt" 7 pr join "$map" --force
 check "the map is no cluster disk" is_state off
 check "sg_persist removes the registration" sg_persist --out --register --param-rk=aabbccccbbaa0001 \
 	--param-alltgpt "/dev/$(disks_of 1)"
