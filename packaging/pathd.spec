@@ -121,9 +121,23 @@ check_upgrade() {
         echo "Cannot upgrade pathd: the new version might not start. Correct the errors and warnings above first." >&2
         return 1
     fi
-    if pathd --version 2>/dev/null | grep -q ' 0\.4\.' &&
-        ! grep -qsE '^[[:space:]]*aptpl[[:space:]]*=' /etc/pathd/pathd.conf /etc/pathd/conf.d/*.conf &&
-        { pathctl pr status --json 2>/dev/null | tr -d ' \n' | grep -qE '"wwid":"36001405[^"]*","state":"[^o]' ||
+    pathd --version 2>/dev/null | grep -q ' 0\.4\.' || return 0
+    is_configured() { grep -qsE "^[[:space:]]*$1[[:space:]]*=[[:space:]]*$2" /etc/pathd/pathd.conf /etc/pathd/conf.d/*.conf; }
+    maps=$(pathctl pr status --json 2>/dev/null | tr -d ' \n' | sed 's/{"map":/\n/g')
+    has_map() { echo "$maps" | grep -qE "$1"; }
+    ignores_cluster_disks() {
+        has_map '"state":"off"' && ! has_map '"wwid":"[^"]*","state":"[^o]' || return 1
+        is_configured reservation yes ||
+            { is_configured use no && grep -qs '^reservation .* mode=01' /run/pathd/run-state; }
+    }
+    if has_map '"state":"unsupported"|"state":"unregistered".*"type":"none"' || ignores_cluster_disks; then
+        echo "Cannot upgrade pathd: this node has a cluster disk without a key, whose I/O the new version would fail." >&2
+        echo "See 'pathctl pr status'. Either join each such map with 'pathctl pr join MAP', or delete its" >&2
+        echo "'reservation = yes' from pathd.conf, and run 'pathctl reload' and 'pathctl pr retire MAP'." >&2
+        return 1
+    fi
+    if ! is_configured aptpl '' &&
+        { has_map '"wwid":"36001405[^"]*","state":"[^o]' ||
             grep -qs '^reservation 36001405.* mode=01' /run/pathd/run-state; }; then
         echo "Cannot upgrade pathd: this node has cluster disks on a Linux (LIO) target, and aptpl is not set." >&2
         echo "In the new version, every node must reboot if any cluster disk loses its keys. Add one of these" >&2

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests when debian/pathd.preinst requires a value for `aptpl`, with stubs of the installed programs.
+# Tests which cluster nodes debian/pathd.preinst refuses to upgrade, with stubs of the installed programs.
 # rpm.sh compares that script with the one in the spec file.
 set -u
 source=${PATHD_SOURCE:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -19,7 +19,8 @@ sed "s,/etc/pathd/,$work/etc/,g; s,/run/pathd/,$work/run/,g" "$source/debian/pat
 upgrade() { PATH=$work/bin:$PATH sh "$work/preinst" upgrade; }
 is_refused() { refused "$1" 'aptpl = yes .*survive a restart' 1 upgrade; } # NAME
 set_maps() { # [WWID STATE]…
-	jq -n '{ reservations: [$ARGS.positional | _nwise(2) | { map: "data", wwid: .[0], state: .[1] }] }' --args "$@" >"$work/status"
+	jq -n --arg type "${type:-write-exclusive-registrants}" --args \
+		'{ reservations: [$ARGS.positional | _nwise(2) | { map: "data", wwid: .[0], state: .[1], $type }] }' "$@" >"$work/status"
 }
 
 printf '[reservation]\n#aptpl = no\n' >"$work/etc/pathd.conf"
@@ -36,6 +37,24 @@ for line in 'aptpl = yes' ' aptpl=no'; do
 done
 mv "$work/etc/conf.d/cluster.conf" "$work/etc/pathd.conf"
 check "a value in pathd.conf allows the upgrade" upgrade
+
+# 0.4.0 handles the I/O of these maps, and later versions fail it.
+would_fail_io() { refused "$1 prevents the upgrade" 'cluster disk without a key' 1 upgrade; } # NAME
+type=none set_maps $lio joined $other unregistered
+would_fail_io "an unreserved cluster disk without a key"
+set_maps $lio joined $other unsupported
+would_fail_io "a cluster disk without support for reservations"
+set_maps $lio joined $other unregistered
+check "a node that waits for an unfence is upgraded" upgrade
+printf '[map]\nreservation = yes\n' >"$work/etc/conf.d/map.conf"
+set_maps $lio off $other joined
+check "'reservation = yes' allows the upgrade of a member" upgrade
+set_maps $lio off $other off
+would_fail_io "'reservation = yes' on a node that uses no reservations"
+printf '[reservation]\nuse = no\n' >"$work/etc/conf.d/map.conf"
+check "'use = no' without a cluster disk allows the upgrade" upgrade
+printf 'reservation %s\t intent=02 mode=01\n' $other >"$work/run/run-state"
+would_fail_io "'use = no' with a stored cluster disk"
 
 rm "$work/etc/pathd.conf" "$work/status"
 printf 'reservation %s\t intent=01 mode=02 reserves=01\n' $lio >"$work/run/run-state"

@@ -96,6 +96,17 @@ preinst() { # CONFIGURATION [SED-COMMAND]
 	sed "s,/etc/pathd/pathd.conf,$1,; s,--check-config,& --config $work/pathd.conf,; ${2:-}" "$PATHD_SOURCE/debian/pathd.preinst" |
 		PATH=$old/pathd:$old/tools:$PATH sh -s upgrade
 }
+# The old version writes to such a disk without a key.
+refuse_unjoined_disks() {
+	reservation=yes start_node f 6 'use = no' 'aptpl = yes'
+	on f attach
+	check "node f writes with 'use = no'" on f wait_until 6 write_to one
+	refused "the package refuses to upgrade it" 'cluster disk without a key' 1 on f eval 'preinst "$work/pathd.conf"'
+	sed -i '/^reservation = yes/d' "$work/f/pathd.conf"
+	check "node f reloads without 'reservation = yes'" on f ctl reload
+	check "the package then accepts the upgrade" on f eval 'preinst "$work/pathd.conf"'
+	end_node f
+}
 stays_out() { # NODE STATE
 	local keys
 	keys=$(all_keys)
@@ -179,6 +190,7 @@ array_start
 # ---- the old version ----
 
 scenario_build=$old
+[ -n "$variant" ] || refuse_unjoined_disks
 start_a "${settings[@]}"
 attach
 for node in "${others[@]}"; do
