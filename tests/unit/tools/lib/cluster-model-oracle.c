@@ -9,7 +9,7 @@
  * 4. A join never ends a fence, and no call lets a fenced user of a LUN write again.
  *
  * Each exception is a function whose name starts with limit_, and is one of the known limits in
- * docs/explanation/reservations.md.
+ * docs/design/reservations.md.
  */
 #include "cluster-model.h"
 

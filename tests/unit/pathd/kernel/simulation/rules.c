@@ -17,7 +17,7 @@ void rules_on_no_path(void)
 /*
  * The kernel itself resends the requests if iscsid logs in, or if a plain disk keeps the session
  * blocked. pathd prevents that for a write that needs a key, but only if it knows the path. After a
- * restart in the outage it does not; see "Known limits" in docs/explanation/reservations.md.
+ * restart in the outage it does not; see "Known limits" in docs/design/reservations.md.
  */
 static bool needs_verified_connection(const struct request *request)
 {
