@@ -131,6 +131,7 @@ pathctl_lib = static_library(
     'pathctl/cli/list.c',
     'pathctl/cli/table.c',
     'pathctl/cli/tree.c',
+    'pathctl/cli/wrap.c',
     'pathctl/doctor/conflicts.c',
     'pathctl/doctor/daemon.c',
     'pathctl/doctor/doctor.c',

@@ -330,6 +330,7 @@ unit_tests = {
   'tools/pathctl/test-pathctl-render' : {'deps' : with_pathctl},
   'tools/pathctl/test-pathctl-replies' : {'deps' : with_pathctl + fixtures['fake-pathd']},
   'tools/pathctl/cli/test-table' : {'deps' : with_pathctl},
+  'tools/pathctl/cli/test-wrap' : {'deps' : with_pathctl},
   'tools/pathctl/doctor/test-doctor' : {'deps' : with_pathctl},
   'tools/pathctl/import/test-import' : {'deps' : [import_dep, store_dep]},
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "pathctl/cli/context.h"
+#include "pathctl/cli/wrap.h"
 #include "events.h"
 #include "lib/json.h"
 #include "lib/text.h"
@@ -38,7 +39,7 @@ static bool on_reply(struct context *context, struct json_object *reply, void *o
 	if (context->json)
 		report_json(context, event);
 	else
-		event_print(&context->screen, event);
+		print_lines(&context->screen, event, event_print);
 	return fflush(context->screen.out) == 0;
 }
 

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "pathctl/cli/context.h"
+#include "pathctl/cli/wrap.h"
 #include "lib/json.h"
 #include "lib/text.h"
 
@@ -119,7 +120,7 @@ static void print_history(const struct screen *screen, struct json_object *reply
 	if (length_of(reply, "incidents") == 0)
 		fputs("no incidents\n", screen->out);
 	for (size_t i = 0; i < length_of(reply, "incidents"); i++)
-		print_incident(screen, element_of(reply, "incidents", i));
+		print_lines(screen, element_of(reply, "incidents", i), print_incident);
 }
 
 static enum status run(struct context *context, const struct arguments *arguments)

@@ -18,7 +18,7 @@ static const struct table portal_table = {
 		{ "STATE", "state", NULL, COLUMN_REQUIRED },
 		{ "KEYS", "keys", NULL, COLUMN_REQUIRED },
 		{ "SESSIONS", "sessions", cell_number, COLUMN_OPTIONAL },
-		{ "NOTE", "last_error", NULL, COLUMN_WRAPPED },
+		{ "NOTE", "last_error", NULL, COLUMN_NOTE },
 	},
 };
 

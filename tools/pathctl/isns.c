@@ -35,7 +35,7 @@ static const struct table server_table = {
 		{ "TARGETS", "targets", cell_number, COLUMN_REQUIRED },
 		{ "QUERIED", "last_discovery_us", cell_ago, COLUMN_OPTIONAL },
 		{ "NOTIFICATIONS", "notification_port", format_notification_port, COLUMN_OPTIONAL },
-		{ "NOTE", "last_error", format_note, COLUMN_WRAPPED },
+		{ "NOTE", "last_error", format_note, COLUMN_NOTE },
 	},
 };
 

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 
 #include "pathctl/cli/context.h"
+#include "pathctl/cli/wrap.h"
 #include "lib/json.h"
 #include "lib/text.h"
 #include "login-options.h"
@@ -38,7 +39,7 @@ static void print_device(const struct screen *screen, struct json_object *device
 static void print_devices(const struct context *context, struct json_object *reply)
 {
 	for (size_t i = 0; !context->json && i < length_of(reply, "devices"); i++)
-		print_device(&context->screen, element_of(reply, "devices", i));
+		print_lines(&context->screen, element_of(reply, "devices", i), print_device);
 }
 
 static enum status report_devices(struct context *context, struct json_object *reply,
@@ -70,8 +71,9 @@ static enum status log_in_through_hba(struct context *context, const struct argu
 	}
 	print_devices(context, reply);
 	if (!context->json && status == STATUS_DONE && length_of(reply, "devices") == 0)
-		fprintf(context->screen.out,
-			"no map has appeared within %d s; the target may present no LUN, and a map needs two paths\n",
+		print_line(
+			&context->screen,
+			"no map has appeared within %d s; the target may present no LUN, and a map needs two paths",
 			HBA_SCAN_TIMEOUT_S);
 	if (context->json && has(reply, "devices"))
 		json_object_object_add(context->document, "devices",

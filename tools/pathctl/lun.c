@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "pathctl/cli/context.h"
+#include "pathctl/cli/wrap.h"
 #include "lib/json.h"
 #include "lib/text.h"
 #include "pathctl/cli/list.h"
@@ -110,20 +111,13 @@ static enum status run_attach(struct context *context, const struct arguments *a
 	return status;
 }
 
-static void print_message(const struct screen *screen, const char *before, const char *message)
-{
-	if (!message[0])
-		return;
-	fputs(before, screen->out);
-	print_safe(screen->out, message, screen->utf8);
-	fputc('\n', screen->out);
-}
-
 static void print_detached(const struct screen *screen, struct json_object *reply)
 {
-	print_message(screen, "nothing changed: ", text_of(reply, "unchanged"));
-	print_message(screen, "", text_of(reply, "flush_error"));
-	print_message(screen, "", text_of(reply, "key_warning"));
+	print_unchanged(screen, reply);
+	if (*text_of(reply, "flush_error"))
+		print_line(screen, "%s", text_of(reply, "flush_error"));
+	if (*text_of(reply, "key_warning"))
+		print_line(screen, "%s", text_of(reply, "key_warning"));
 }
 
 static enum status remove_map(struct context *context, const struct arguments *arguments)

@@ -21,7 +21,7 @@ static const struct table absent_table = {
 	.columns = {
 		{ "MAP", "name", NULL, COLUMN_REQUIRED },
 		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
-		{ "WWID", "wwid", NULL, COLUMN_REQUIRED },
+		{ "WWID", "wwid", NULL, COLUMN_OPTIONAL },
 	},
 };
 

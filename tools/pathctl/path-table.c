@@ -132,7 +132,7 @@ static const struct table tree_table = {
 		{ "IN FLIGHT", "stats.inflight", format_in_flight, COLUMN_OPTIONAL },
 		{ "ERRORS", "stats.errors", format_errors, COLUMN_REQUIRED },
 		{ "MARKS", "role", format_flags, COLUMN_REQUIRED },
-		{ "LAST EVENT", "last_event", format_event, COLUMN_REQUIRED },
+		{ "LAST EVENT", "last_event", format_event, COLUMN_OPTIONAL },
 	},
 };
 

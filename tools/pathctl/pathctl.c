@@ -4,13 +4,13 @@
 #include <langinfo.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/cleanup.h"
 
 #include "pathctl/cli/context.h"
+#include "pathctl/cli/wrap.h"
 #include "lib/text.h"
 #include "lib/varlink-client.h"
 #include "pr.h"
@@ -19,7 +19,6 @@
 #define SOCKET_DEFAULT "/run/pathd/pathd.sock"
 #define TIMEOUT_DEFAULT_S 120
 #define TIMEOUT_MAX_S 86400
-#define WIDTH_DEFAULT 80 /* for a terminal that reports no size, such as a serial line */
 
 static enum status unknown_noun(struct context *context, const char *name)
 {
@@ -104,14 +103,10 @@ static void detect_terminal(struct screen *screen)
 {
 	const char *no_color = getenv("NO_COLOR"); /* see no-color.org */
 	const char *terminal = getenv("TERM");
-	const int fd = fileno(screen->out);
-	struct winsize size = { 0 };
 
-	if (fd < 0 || !isatty(fd))
-		return;
-	screen->width = ioctl(fd, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col
-									     : WIDTH_DEFAULT;
-	screen->colour = !(no_color && *no_color) && terminal && strcmp(terminal, "dumb") != 0;
+	screen->width = terminal_width(screen->out);
+	screen->colour = screen->width > 0 && !(no_color && *no_color) && terminal &&
+			 strcmp(terminal, "dumb") != 0;
 }
 
 /* Initializes @context from the global options and the environment. */

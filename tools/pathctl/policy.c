@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 
 #include "pathctl/cli/context.h"
+#include "pathctl/cli/wrap.h"
 #include "lib/json.h"
 #include "pathctl/cli/list.h"
 #include "map.h"
@@ -22,7 +23,7 @@ static const struct table policy_table = {
 		{ "POLICY", "name", NULL, COLUMN_REQUIRED },
 		{ "ALIAS", "alias", NULL, COLUMN_REQUIRED },
 		{ "NUMBER", "number", cell_number, COLUMN_REQUIRED },
-		{ "DESCRIPTION", "description", NULL, COLUMN_OPTIONAL },
+		{ "DESCRIPTION", "description", NULL, COLUMN_NOTE },
 	},
 };
 
@@ -99,10 +100,11 @@ static void print_reply(const struct screen *screen, struct json_object *reply)
 {
 	print_unchanged(screen, reply);
 	if (has(reply, "note"))
-		fprintf(screen->out, "note: %s\n", text_of(reply, "note"));
+		print_line(screen, "note: %s", text_of(reply, "note"));
 	if (flag_of(reply, "deferred"))
-		fputs("stored, but the kernel has not loaded the new table yet; see `pathctl status`\n",
-		      screen->out);
+		print_line(
+			screen,
+			"stored, but the kernel has not loaded the new table yet; see `pathctl status`");
 }
 
 static enum status set_one(struct context *context, const struct request *request, const char *map)

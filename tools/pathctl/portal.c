@@ -28,7 +28,7 @@ static const struct table portal_table = {
 		{ "STATE", "state", NULL, COLUMN_REQUIRED },
 		{ "TARGETS", "targets", cell_number, COLUMN_REQUIRED },
 		{ "QUERIED", "last_discovery_us", cell_ago, COLUMN_OPTIONAL },
-		{ "NOTE", "last_error", format_note, COLUMN_WRAPPED },
+		{ "NOTE", "last_error", format_note, COLUMN_NOTE },
 	},
 };
 

@@ -19,7 +19,7 @@ static const struct table required_table = {
 		{ "MAP", "name", NULL, COLUMN_REQUIRED },
 		{ "STATE", "state", NULL, COLUMN_REQUIRED },
 		{ "WWID", "wwid", NULL, COLUMN_OPTIONAL },
-		{ "NOTE", "reason", NULL, COLUMN_WRAPPED },
+		{ "NOTE", "reason", NULL, COLUMN_NOTE },
 	},
 };
 

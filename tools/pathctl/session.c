@@ -76,7 +76,7 @@ static const struct table session_table = {
 		{ "LOGINS", "logins", cell_number, COLUMN_OPTIONAL },
 		{ "DEVICE", "device", NULL, COLUMN_OPTIONAL },
 		{ "INTERFACE", "interface", format_interface, COLUMN_OPTIONAL },
-		{ "NOTE", "last_error", format_note, COLUMN_WRAPPED },
+		{ "NOTE", "last_error", format_note, COLUMN_NOTE },
 	},
 };
 

@@ -12,7 +12,7 @@ static const struct table map_stats = {
 	.empty = "no maps",
 	.columns = {
 		{ "MAP", "map", NULL, COLUMN_WRAPPED },
-		{ "CLIENTS", "clients", cell_number, COLUMN_REQUIRED },
+		{ "CLIENTS", "clients", cell_number, COLUMN_OPTIONAL },
 		{ "IN FLIGHT", "inflight", cell_number, COLUMN_REQUIRED },
 		{ "WAITING", "queued", cell_number, COLUMN_REQUIRED },
 		{ "STALLED", "stalled", cell_number, COLUMN_OPTIONAL },

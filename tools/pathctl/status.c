@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 
 #include "pathctl/cli/context.h"
+#include "pathctl/cli/wrap.h"
 #include "lib/json.h"
 #include "status.h"
 #include "lib/text.h"
@@ -165,7 +166,7 @@ static void print_unconfirmed_writes(const struct screen *screen, struct json_ob
 	      screen->out);
 }
 
-void status_print(const struct screen *screen, struct json_object *reply)
+static void print_status(const struct screen *screen, struct json_object *reply)
 {
 	const bool manual_first = flag_of(element_of(reply, "problems", 0), "manual");
 	const long long omitted = number_of(reply, "omitted_problems");
@@ -190,6 +191,11 @@ void status_print(const struct screen *screen, struct json_object *reply)
 	print_counts(screen, reply);
 	print_slow_failover(screen, reply);
 	print_unconfirmed_writes(screen, reply);
+}
+
+void status_print(const struct screen *screen, struct json_object *reply)
+{
+	print_lines(screen, reply, print_status);
 }
 
 /* ---- for monitoring ---- */

@@ -94,7 +94,8 @@ static enum status report_maps(struct context *context, struct json_object *para
 			     text_of(entry, "name"), context->timeout_s, text_of(entry, "reason"));
 	}
 	if (missing > 0) {
-		fprintf(context->errors, "hint: run `pathctl status` to see the problems%s\n",
+		report_note(
+			context, "hint: run `pathctl status` to see the problems%s",
 			map ? ""
 			    : "; if a map is no longer needed, run `pathctl require remove MAP`");
 		return STATUS_FAILED;

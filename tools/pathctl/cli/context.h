@@ -144,6 +144,10 @@ enum status argument_parse(struct context *context, const char *name, const char
 enum status number_parse(struct context *context, const char *name, const char *text, long long min,
 			 long long max, long long *out);
 
+/** report_note - print a line on standard error, also with --json. */
+void report_note(const struct context *context, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
 /** usage_error - print "pathctl: …" and, if @hint is set, "hint: …". Returns STATUS_USAGE. */
 enum status usage_error(struct context *context, const char *hint, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));

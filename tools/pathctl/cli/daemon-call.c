@@ -14,6 +14,7 @@
 #include "lib/call.h"
 #include "lib/json.h"
 #include "lib/text.h"
+#include "wrap.h"
 
 #define SERVICE "org.varlink.service."
 #define VERSION_HINT "pathctl and pathd may be different versions; run `pathctl doctor`"
@@ -32,22 +33,33 @@ static struct json_object *describe_error(const char *text, const char *hint)
 	return error;
 }
 
+void report_note(const struct context *context, const char *format, ...)
+{
+	const struct screen screen = { .out = context->errors,
+				       .utf8 = context->screen.utf8,
+				       .width = terminal_width(context->errors) };
+	cleanup(freep) char *text = NULL;
+	va_list arguments;
+
+	va_start(arguments, format);
+	if (vasprintf(&text, format, arguments) < 0)
+		text = NULL;
+	va_end(arguments);
+	print_line(&screen, "%s", text ?: "out of memory");
+}
+
 static void print_error(struct context *context, const char *hint, const char *format,
 			va_list arguments)
 {
-	char text[1024];
+	cleanup(freep) char *text = NULL;
 
-	vsnprintf(text, sizeof(text), format, arguments);
+	if (vasprintf(&text, format, arguments) < 0)
+		text = NULL;
 	if (context->json && !context->first_error)
-		context->first_error = describe_error(text, hint);
-	fputs("pathctl: ", context->errors);
-	print_safe(context->errors, text, context->screen.utf8);
-	fputc('\n', context->errors);
-	if (hint && *hint) {
-		fputs("hint: ", context->errors);
-		print_safe(context->errors, hint, context->screen.utf8);
-		fputc('\n', context->errors);
-	}
+		context->first_error = describe_error(text ?: "out of memory", hint);
+	report_note(context, "pathctl: %s", text ?: "out of memory");
+	if (hint && *hint)
+		report_note(context, "hint: %s", hint);
 }
 
 enum status report_error(struct context *context, const char *hint, const char *format, ...)
@@ -245,11 +257,8 @@ void finish_json(struct context *context, enum status status)
 
 void print_unchanged(const struct screen *screen, struct json_object *reply)
 {
-	if (!has(reply, "unchanged"))
-		return;
-	fputs("nothing changed: ", screen->out);
-	print_safe(screen->out, text_of(reply, "unchanged"), screen->utf8);
-	fputc('\n', screen->out);
+	if (has(reply, "unchanged"))
+		print_line(screen, "nothing changed: %s", text_of(reply, "unchanged"));
 }
 
 enum status show(struct context *context, const char *method, struct json_object *parameters,
@@ -298,14 +307,8 @@ enum status report_results(struct context *context, struct json_object *reply, c
 		if (flag_of(result, "ok")) {
 			if (context->json)
 				continue;
-			print_safe(context->screen.out, text_of(result, "what"),
-				   context->screen.utf8);
-			if (has(result, "detail")) {
-				fputs(": ", context->screen.out);
-				print_safe(context->screen.out, text_of(result, "detail"),
-					   context->screen.utf8);
-			}
-			fputc('\n', context->screen.out);
+			print_line(&context->screen, "%s%s%s", text_of(result, "what"),
+				   has(result, "detail") ? ": " : "", text_of(result, "detail"));
 			continue;
 		}
 		report_fault(context, member_of(result, "fault"), &hint);

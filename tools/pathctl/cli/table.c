@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/cleanup.h"
 
 #include "context.h"
 #include "fields.h"
@@ -13,9 +14,12 @@
 #include "list.h"
 #include "table.h"
 #include "lib/text.h"
+#include "wrap.h"
 
 #define CHOSEN_MAX 32 /* maximum number of columns in --output */
 #define SEPARATOR "  "
+#define NOTE_WIDTH_MIN 24u    /* about four words on each line */
+#define WRAPPED_WIDTH_MIN 12u /* a table that needs less is wider than the terminal instead */
 
 /* Derived from the "state" of a row. On a terminal, the worst rows are shown first. */
 enum health { HEALTH_OK, HEALTH_DEGRADED, HEALTH_FAILED };
@@ -23,7 +27,8 @@ enum health { HEALTH_OK, HEALTH_DEGRADED, HEALTH_FAILED };
 /* The columns to show, in order. Do not copy this struct: ->columns may point into ->fields. */
 struct choice {
 	const struct column *columns[CHOSEN_MAX];
-	size_t widths[CHOSEN_MAX]; /* width of the widest cell or heading */
+	size_t widths[CHOSEN_MAX];      /* for fit(); 0: the column is omitted */
+	size_t word_widths[CHOSEN_MAX]; /* for fit(): of the longest word, or of the heading */
 	size_t count;
 	struct field {
 		struct column column;
@@ -275,30 +280,56 @@ static enum health health_of(const struct table *table, struct json_object *row)
 	return is_among(table->degraded, state) ? HEALTH_DEGRADED : HEALTH_OK;
 }
 
+/* Returns the number of bytes for the next line of a cell. A long name breaks after punctuation. */
+static size_t cell_line_length(const char *text, size_t width)
+{
+	const size_t limit = (size_t)(wrap_skip(text, width) - text);
+	const size_t length = wrap_length(text, width);
+
+	if (length <= limit)
+		return length;
+	for (size_t i = limit; i > limit / 2; i--)
+		if (strchr(":.,-_/", text[i - 1]))
+			return i;
+	return limit;
+}
+
 static void add_row(const struct table *table, const struct screen *screen, struct json_object *row,
-		    struct choice *choice, struct libscols_table *lines)
+		    const struct choice *choice, struct libscols_table *lines)
 {
 	static const char *const colours[] = {
 		[HEALTH_DEGRADED] = "yellow",
 		[HEALTH_FAILED] = "red",
 	};
-	struct libscols_line *line = check_alloc(scols_table_new_line(lines, NULL));
 	const char *colour = colours[health_of(table, row)];
+	char *texts[CHOSEN_MAX];
+	const char *rests[CHOSEN_MAX];
 
-	if (colour)
-		scols_line_set_color(line, colour);
-	for (size_t i = 0; i < choice->count; i++) {
-		char *text = format_cell(choice->columns[i], screen, row);
-		const size_t width = text_width(text);
+	for (size_t i = 0; i < choice->count; i++)
+		rests[i] = texts[i] = format_cell(choice->columns[i], screen, row);
+	for (bool has_more = true; has_more;) {
+		struct libscols_line *line = check_alloc(scols_table_new_line(lines, NULL));
 
-		choice->widths[i] = width > choice->widths[i] ? width : choice->widths[i];
-		scols_line_refer_data(line, i, text);
+		if (colour)
+			scols_line_set_color(line, colour);
+		has_more = false;
+		for (size_t i = 0; i < choice->count; i++) {
+			const size_t length =
+				choice->widths[i] ? cell_line_length(rests[i], choice->widths[i])
+						  : strlen(rests[i]);
+
+			scols_line_refer_data(line, i, check_alloc(strndup(rests[i], length)));
+			rests[i] += length + strspn(rests[i] + length, " ");
+			has_more |= *rests[i] != '\0';
+		}
 	}
+	for (size_t i = 0; i < choice->count; i++)
+		free(texts[i]);
 }
 
 /* With @worst_first, adds the failed rows first, then the degraded ones, then the rest. */
 static void add_rows(const struct table *table, const struct screen *screen,
-		     struct json_object *reply, bool worst_first, struct choice *choice,
+		     struct json_object *reply, bool worst_first, const struct choice *choice,
 		     struct libscols_table *lines)
 {
 	const size_t count = length_of(reply, table->list);
@@ -312,26 +343,115 @@ static void add_rows(const struct table *table, const struct screen *screen,
 		}
 }
 
-static size_t width_of(const struct choice *choice, struct libscols_table *lines)
+/* ---- fitting the terminal ---- */
+
+static size_t longest_word(char *text)
 {
 	size_t width = 0;
 
-	for (size_t i = 0; i < choice->count; i++)
-		if (!scols_column_is_hidden(scols_table_get_column(lines, i)))
-			width += choice->widths[i] + (width > 0 ? strlen(SEPARATOR) : 0);
+	for (const char *word; (word = strsep(&text, " "));)
+		width = MAX_OF(width, text_width(word));
 	return width;
 }
 
-/* Hides optional columns, starting from the right, until the table fits. */
-static void fit(const struct choice *choice, struct libscols_table *lines, size_t max_width)
+static void measure(const struct table *table, const struct screen *screen,
+		    struct json_object *reply, bool headings, struct choice *choice)
 {
-	for (size_t i = choice->count; i-- > 0 && width_of(choice, lines) > max_width;)
-		if (choice->columns[i]->overflow == COLUMN_OPTIONAL)
-			scols_column_set_flags(scols_table_get_column(lines, i), SCOLS_FL_HIDDEN);
+	for (size_t i = 0; i < choice->count; i++) {
+		size_t width = headings ? text_width(choice->columns[i]->heading) : 0;
+		size_t word_width = width;
+
+		for (size_t row = 0; row < length_of(reply, table->list); row++) {
+			cleanup(freep) char *text =
+				format_cell(choice->columns[i], screen,
+					    element_of(reply, table->list, row));
+			const size_t whole = text_width(text);
+			const size_t word = longest_word(text);
+
+			width = MAX_OF(width, whole);
+			word_width = MAX_OF(word_width, word);
+		}
+		choice->widths[i] = width;
+		choice->word_widths[i] = word_width;
+	}
 }
 
-static struct libscols_table *new_lines(const struct screen *screen, struct choice *choice,
-					bool headings, size_t max_width)
+/* With @at_least, returns the width without the optional columns, and with the narrowest note. */
+static size_t width_of(const struct choice *choice, bool at_least)
+{
+	size_t total = 0;
+
+	for (size_t i = 0; i < choice->count; i++) {
+		const enum column_overflow overflow = choice->columns[i]->overflow;
+		size_t width = choice->widths[i];
+
+		if (at_least && overflow == COLUMN_NOTE)
+			width = MIN_OF(width, NOTE_WIDTH_MIN);
+		if (width > 0 && !(at_least && overflow == COLUMN_OPTIONAL))
+			total += width + (total > 0 ? strlen(SEPARATOR) : 0);
+	}
+	return total;
+}
+
+static void omit_columns(struct choice *choice, size_t max_width)
+{
+	for (size_t i = 0; i < choice->count; i++)
+		if (choice->columns[i]->overflow == COLUMN_NOTE &&
+		    width_of(choice, true) > max_width)
+			choice->widths[i] = 0;
+	for (size_t i = choice->count; i-- > 0 && width_of(choice, false) > max_width;)
+		if (choice->columns[i]->overflow == COLUMN_OPTIONAL)
+			choice->widths[i] = 0;
+}
+
+static size_t min_width(const struct choice *choice, size_t i, bool splits_words)
+{
+	const struct column *column = choice->columns[i];
+
+	if (column->overflow != COLUMN_NOTE && column->overflow != COLUMN_WRAPPED)
+		return choice->widths[i];
+	if (splits_words)
+		return MAX_OF(strlen(column->heading), WRAPPED_WIDTH_MIN);
+	return column->overflow == COLUMN_NOTE ? NOTE_WIDTH_MIN : choice->word_widths[i];
+}
+
+/* Narrows the widest columns that can be wrapped, until the table fits. */
+static void narrow_columns(struct choice *choice, size_t max_width, bool splits_words)
+{
+	while (width_of(choice, false) > max_width) {
+		size_t *widest = NULL;
+
+		for (size_t i = 0; i < choice->count; i++)
+			if (choice->widths[i] > min_width(choice, i, splits_words) &&
+			    (!widest || choice->widths[i] > *widest))
+				widest = &choice->widths[i];
+		if (!widest)
+			return;
+		--*widest;
+	}
+}
+
+/* Follows the order of enum column_overflow. A column that --output selects is never omitted. */
+static void fit(struct choice *choice, size_t max_width, bool may_omit)
+{
+	size_t kept = 0;
+
+	if (may_omit)
+		omit_columns(choice, max_width);
+	narrow_columns(choice, max_width, false);
+	narrow_columns(choice, max_width, true);
+	for (size_t i = 0; i < choice->count; i++) {
+		choice->columns[kept] = choice->columns[i];
+		choice->widths[kept] = choice->widths[i];
+		kept += choice->widths[i] > 0;
+	}
+	choice->count = kept;
+}
+
+/* ---- output ---- */
+
+static struct libscols_table *new_lines(const struct screen *screen, const struct choice *choice,
+					bool headings)
 {
 	struct libscols_table *lines = check_alloc(scols_new_table());
 
@@ -341,12 +461,8 @@ static struct libscols_table *new_lines(const struct screen *screen, struct choi
 		 * Leading spaces would look like an empty first column to a script that splits the
 		 * line.
 		 */
-		int flags = is_number(column) && i > 0 ? SCOLS_FL_RIGHT : 0;
+		const int flags = is_number(column) && i > 0 ? SCOLS_FL_RIGHT : 0;
 
-		if (headings) {
-			choice->widths[i] = strlen(column->heading);
-			flags |= column->overflow == COLUMN_WRAPPED ? SCOLS_FL_WRAP : 0;
-		}
 		check_alloc(
 			scols_table_new_column(lines, headings ? column->heading : "", 0, flags));
 	}
@@ -354,10 +470,9 @@ static struct libscols_table *new_lines(const struct screen *screen, struct choi
 	scols_table_enable_noencoding(lines, true); /* format_cell() has sanitized the cells */
 	scols_table_enable_colors(lines, screen->colour);
 	scols_table_set_column_separator(lines, SEPARATOR);
-	scols_table_set_termforce(lines, headings && max_width ? SCOLS_TERMFORCE_ALWAYS
-							       : SCOLS_TERMFORCE_NEVER);
+	scols_table_set_termforce(lines, SCOLS_TERMFORCE_NEVER); /* it would wrap within words */
 	/* Old versions of libsmartcols fail unless the width exceeds that of the separators. */
-	scols_table_set_termwidth(lines, MAX_OF(max_width, choice->count * strlen(SEPARATOR) + 1));
+	scols_table_set_termwidth(lines, choice->count * strlen(SEPARATOR) + 1);
 	return lines;
 }
 
@@ -371,10 +486,12 @@ static char *render(const struct table *table, const struct screen *screen,
 
 	if (!screen->columns || choose(table, screen->columns, &choice) != NULL)
 		choose_all(table, &choice);
-	lines = new_lines(screen, &choice, headings, max_width);
+	if (max_width) {
+		measure(table, screen, reply, headings, &choice);
+		fit(&choice, max_width, !screen->columns);
+	}
+	lines = new_lines(screen, &choice, headings);
 	add_rows(table, screen, reply, headings && max_width, &choice, lines);
-	if (max_width && !screen->columns)
-		fit(&choice, lines, max_width);
 	if (scols_print_table_to_string(lines, &text) != 0)
 		abort();
 	scols_unref_table(lines);
@@ -387,7 +504,7 @@ void table_print(const struct table *table, const struct screen *screen, struct 
 
 	if (length_of(reply, table->list) == 0) {
 		if (table->empty)
-			fprintf(screen->out, "%s\n", table->empty);
+			print_line(screen, "%s", table->empty);
 		return;
 	}
 	text = render(table, screen, reply, true, screen->width);

@@ -18,11 +18,12 @@ struct screen;
 
 #define COLUMNS_MAX 12
 
-/** What happens to a column if the terminal is too narrow. */
+/** What happens to a column if the terminal is too narrow, and in which order. */
 enum column_overflow {
 	COLUMN_REQUIRED,
-	COLUMN_WRAPPED,  /* wrapped over several lines */
-	COLUMN_OPTIONAL, /* omitted, starting with the rightmost */
+	COLUMN_OPTIONAL, /* first, these are omitted, starting with the rightmost */
+	COLUMN_NOTE,     /* then, this is wrapped, or omitted if little space remains for it */
+	COLUMN_WRAPPED,  /* last, these are wrapped, if possible between words */
 };
 
 /** A cell that is being formatted. */
@@ -73,6 +74,7 @@ void table_print(const struct table *table, const struct screen *screen, struct 
 
 /**
  * table_rows - format the rows of @reply for a tree: one line each, in order, without headings.
+ * @table: has no column that can be wrapped
  * @indent: the number of terminal columns that the tree's branches occupy
  *
  * Returns a string that the caller frees.

@@ -13,7 +13,8 @@ void tree_branch(const struct screen *screen, const char *prefix, bool last);
 /**
  * tree_rows - print the next @count lines of @text as the remaining children of a node.
  *
- * @text must have at least @count lines. Returns the rest of @text.
+ * @text must have at least @count lines. On a terminal, a long line is wrapped between its cells.
+ * Returns the rest of @text.
  */
 const char *tree_rows(const struct screen *screen, const char *prefix, const char *text,
 		      size_t count);

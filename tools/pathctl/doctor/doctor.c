@@ -15,6 +15,7 @@
 #include "base/utf8.h"
 
 #include "pathctl/cli/context.h"
+#include "pathctl/cli/wrap.h"
 #include "doctor.h"
 #include "lib/call.h"
 #include "lib/json.h"
@@ -53,10 +54,24 @@ void add_finding(struct doctor *doctor, enum level level, const char *what, cons
 		doctor->worst = level;
 }
 
-/* Prints one line per finding: "level: what: why: remedy". Passed checks need @all. */
-static void print(const struct screen *screen, struct json_object *findings, bool all)
+/* Prints "level: what: why: remedy". */
+static void print_finding(const struct screen *screen, struct json_object *finding)
 {
 	static const char *const members[] = { "what", "why", "remedy" };
+
+	fputs(text_of(finding, "level"), screen->out);
+	for (size_t i = 0; i < ARRAY_SIZE(members); i++) {
+		if (!has(finding, members[i]))
+			continue;
+		fputs(": ", screen->out);
+		print_safe(screen->out, text_of(finding, members[i]), screen->utf8);
+	}
+	fputc('\n', screen->out);
+}
+
+/* Passed checks need @all. */
+static void print(const struct screen *screen, struct json_object *findings, bool all)
+{
 	size_t passed = 0;
 
 	for (size_t i = 0; i < json_object_array_length(findings); i++) {
@@ -64,16 +79,8 @@ static void print(const struct screen *screen, struct json_object *findings, boo
 		const bool is_ok = strcmp(text_of(finding, "level"), level_names[LEVEL_OK]) == 0;
 
 		passed += is_ok;
-		if (is_ok && !all)
-			continue;
-		fputs(text_of(finding, "level"), screen->out);
-		for (size_t j = 0; j < ARRAY_SIZE(members); j++) {
-			if (!has(finding, members[j]))
-				continue;
-			fputs(": ", screen->out);
-			print_safe(screen->out, text_of(finding, members[j]), screen->utf8);
-		}
-		fputc('\n', screen->out);
+		if (!is_ok || all)
+			print_lines(screen, finding, print_finding);
 	}
 	if (!all)
 		fprintf(screen->out, "%zu check%s passed; `pathctl doctor --all` lists them\n",

@@ -196,13 +196,9 @@ static bool coexists_with_multipathd(void)
 
 static void warn_of_skipped_lines(const struct context *context, const struct plan *plan)
 {
-	for (size_t i = 0; i < plan->line_count; i++) {
-		cleanup(freep) char *text = plan_format("pathctl: warning: skipped %s: %s",
-							plan->lines[i].what, plan->lines[i].how);
-
-		print_safe(context->errors, text, context->screen.utf8);
-		fputc('\n', context->errors);
-	}
+	for (size_t i = 0; i < plan->line_count; i++)
+		report_note(context, "pathctl: warning: skipped %s: %s", plan->lines[i].what,
+			    plan->lines[i].how);
 }
 
 static int apply_maps(const struct context *context, struct fault *fault)

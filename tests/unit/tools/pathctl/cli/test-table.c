@@ -36,7 +36,7 @@ static const struct table table = {
 		{ "TARGET", "target", NULL, COLUMN_WRAPPED },
 		{ "STATE", "state", NULL, COLUMN_REQUIRED },
 		{ "I/O COUNT", "stats.ios", cell_number, COLUMN_OPTIONAL },
-		{ "NOTE", "note", NULL, COLUMN_WRAPPED },
+		{ "NOTE", "note", NULL, COLUMN_NOTE },
 		{ "WELL", "well", cell_yes, COLUMN_OPTIONAL },
 	},
 };
@@ -151,6 +151,35 @@ static void optional_columns_are_dropped_from_the_right(void **state)
 	      "1   a       up     x\n");
 }
 
+#define LONG_NOTE "target returned login status 0x0301: service unavailable"
+
+static void long_note_is_wrapped_between_words(void **state)
+{
+	check("{\"rows\":[" ROW("1", "iqn.2026-01.org.example:a", "up", LONG_NOTE) "]}",
+	      (struct screen){ .width = 62 },
+	      "ID  TARGET                     STATE  NOTE\n"
+	      "1   iqn.2026-01.org.example:a  up     target returned login\n"
+	      "                                      status 0x0301: service\n"
+	      "                                      unavailable\n");
+}
+
+static void long_note_is_omitted_before_a_name_is_wrapped(void **state)
+{
+	check("{\"rows\":[" ROW("1", "iqn.2026-01.org.example:a", "up", LONG_NOTE) "]}",
+	      (struct screen){ .width = 61 },
+	      "ID  TARGET                     STATE  I/O COUNT  WELL\n"
+	      "1   iqn.2026-01.org.example:a  up             7  no\n");
+}
+
+static void long_name_is_wrapped_after_punctuation(void **state)
+{
+	check("{\"rows\":[" ROW("1", LONG_NAME, "up", "") "]}",
+	      (struct screen){ .width = 48, .columns = "id,target" },
+	      "ID  TARGET\n"
+	      "1   iqn.2026-01.org.example.storage.array-17:\n"
+	      "    volume-group-a.data\n");
+}
+
 static void columns_are_chosen_by_name(void **state)
 {
 	check("{\"rows\":[" ROW("1", "a", "up", "x") "]}",
@@ -203,6 +232,9 @@ int main(void)
 		cmocka_unit_test(failed_rows_are_red),
 		cmocka_unit_test(long_names_are_wrapped_not_truncated),
 		cmocka_unit_test(optional_columns_are_dropped_from_the_right),
+		cmocka_unit_test(long_note_is_wrapped_between_words),
+		cmocka_unit_test(long_note_is_omitted_before_a_name_is_wrapped),
+		cmocka_unit_test(long_name_is_wrapped_after_punctuation),
 		cmocka_unit_test(columns_are_chosen_by_name),
 		cmocka_unit_test(interface_fields_can_be_selected_as_columns),
 	};

@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: LGPL-2.1-or-later
+# Runs pathctl on a terminal with 80 columns, while all paths work and while a controller is down.
+kernel_virtual_time=yes
+# shellcheck source=tests/kernel/lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+on_terminal() { # PATHCTL-COMMAND-LINE…: runs each, and writes their output to $work/screen
+	local commands
+	printf -v commands "$scenario_build/tools/pathctl %s\n" "$@"
+	SHELL=/bin/sh NO_COLOR=1 script -qc "stty rows 24 cols 80; $commands" /dev/null </dev/null |
+		tr -d '\r' | tee -a "$work/screens.log" >"$work/screen"
+}
+wide_lines() { grep -E '^.{81}' "$work/screen"; }
+check_all_commands() { # SITUATION
+	on_terminal {session,path,map,lun,portal,target,persistent,policy,adapter,require}" list" stats "pr status" "pr keys" \
+		"map show" "session show 1" "target show $iqn" "node show" status history "events --past"
+	equals "$1: each command succeeds" "$(grep '^pathctl:' "$work/screen")" ""
+	equals "$1: no line is wider than the terminal" "$(wide_lines)" ""
+	on_terminal "session list"
+	equals "$1: each session takes one line, with the whole target name" \
+		"$(wc -l <"$work/screen") $(grep -cF "$iqn" "$work/screen")" "5 4"
+}
+
+mkdir -p /dev/pts && { mountpoint -q /dev/pts || mount -t devpts none /dev/pts; } || exit
+# Two controllers, each with one portal group and a port on both networks.
+network 2
+load_modules sd_mod
+ip -n tgt address add 10.0.1.3/24 dev t1 && ip -n tgt address add 10.0.2.3/24 dev t2 || exit
+lio_disk one 32 && lio_target "$iqn" 2 one && lio_portal 1 10.0.2.3 && lio_portal 2 10.0.1.3 || exit
+start_pathd
+ctl portal add 10.0.1.2 >&2 || exit
+
+check "the login succeeds" ctl login "$iqn" --persistent || exit
+check "the map has four paths" wait_until 30 has_usable mpath0 4
+check "the LUN is required, and a cluster disk" eval 'ctl require add mpath0 &&
+	ctl node set --cluster-id aabbccccbbaa --node-id 1 --nodes 1=alpha,2=beta,3=gamma,4=delta,5=epsilon && ctl pr join mpath0'
+check_all_commands healthy
+
+fault disabled on 1
+nap 20
+check "the map has lost the paths of one controller" has_usable mpath0 2
+check_all_commands outage
