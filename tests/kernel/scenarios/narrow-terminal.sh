@@ -31,6 +31,19 @@ lio_disk one 32 && lio_target "$iqn" 2 one && lio_portal 1 10.0.2.3 && lio_porta
 start_pathd
 ctl portal add 10.0.1.2 >&2 || exit
 
+accept_initiators() { echo "$1" | tee /sys/kernel/config/target/iscsi/"$iqn"/tpgt_*/attrib/generate_node_acls >&2; } # 0|1
+accept_initiators 0
+on_terminal "login $iqn"
+equals "a login that four portals reject prints one error, which names them" \
+	"$(grep -c '^pathctl:' "$work/screen") $(grep -o :3260 "$work/screen" | wc -l)" "1 4"
+equals "the error fits the terminal" "$(wide_lines)" ""
+accept_initiators 1
+for k in 1 2; do fault black on $k; done
+on_terminal "login $iqn --login-timeout 1s"
+equals "a login to which no portal responds prints one error, which names them" \
+	"$(grep -c 'cannot log in' "$work/screen") $(grep -o :3260 "$work/screen" | wc -l)" "1 4"
+for k in 1 2; do fault black off $k; done
+
 check "the login succeeds" ctl login "$iqn" --persistent || exit
 check "the map has four paths" wait_until 30 has_usable mpath0 4
 check "the LUN is required, and a cluster disk" eval 'ctl require add mpath0 &&

@@ -90,7 +90,7 @@ enum status show_results(struct context *context, const char *method,
  * report_results - print the outcome of each Result in the member @list of @reply.
  * @empty: message to print if the list is empty; may be NULL
  *
- * Reports each failure. Fails if any object failed.
+ * Prints one error for all objects that have failed for the same reason. Fails if any object failed.
  */
 enum status report_results(struct context *context, struct json_object *reply, const char *list,
 			   const char *empty);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <json-c/json.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
@@ -276,55 +277,160 @@ enum status show(struct context *context, const char *method, struct json_object
 	return status;
 }
 
-static void report_fault(struct context *context, struct json_object *fault, const char **hint)
-{
-	const char *what = text_of(fault, "what");
-	const char *reason = text_of(fault, "reason");
-	const char *new_hint = text_of(fault, "hint");
-	const bool repeated = *hint && strcmp(*hint, new_hint) == 0;
+/* ---- results: one error for each cause ---- */
 
-	/* Repeating the same hint for each of eight portals would bury the errors. */
-	if (strstr(reason, what))
-		report_error(context, repeated ? NULL : new_hint, "%s", reason);
+/* The reason of an error, without the name of its object: "cannot log in at " and ": refused". */
+struct reason {
+	const char *text;
+	bool has_name;
+	int name_at;
+	char after_name[1024];
+};
+
+/* Also drops the repeated name in "cannot log in at NAME: cannot connect to NAME: refused". */
+static struct reason split_reason(const char *what, const char *text)
+{
+	const char *name = strstr(text, what);
+	const char *rest = name ? name + strlen(what) : text;
+	struct reason reason = { text, name != NULL, name ? (int)(name - text) : 0, "" };
+	char repetition[300];
+	const char *repeated;
+
+	snprintf(repetition, sizeof(repetition), " to %s:", what);
+	repeated = strstr(rest, repetition);
+	snprintf(reason.after_name, sizeof(reason.after_name), "%.*s%s",
+		 repeated ? (int)(repeated - rest) : 0, rest,
+		 repeated ? repeated + strlen(repetition) - 1 : rest);
+	return reason;
+}
+
+/* Whether several names can replace the one in @reason without breaking the sentence. */
+static bool accepts_list(struct reason reason)
+{
+	return !reason.has_name || reason.after_name[0] == ':';
+}
+
+static bool is_same_reason(struct reason a, struct reason b)
+{
+	return accepts_list(a) && a.has_name == b.has_name && a.name_at == b.name_at &&
+	       strncmp(a.text, b.text, (size_t)a.name_at) == 0 &&
+	       strcmp(a.after_name, b.after_name) == 0;
+}
+
+static struct reason reason_of(struct json_object *fault)
+{
+	return split_reason(text_of(fault, "what"), text_of(fault, "reason"));
+}
+
+/* Adds the object of @fault to the entry of @errors with the same reason and hint, or to a new one. */
+static void add_error(struct json_object *errors, struct json_object *fault)
+{
+	struct json_object *error = NULL;
+
+	for (size_t i = 0; !error && i < json_object_array_length(errors); i++) {
+		struct json_object *other = member_of(json_object_array_get_idx(errors, i),
+						      "fault");
+
+		if (is_same_reason(reason_of(other), reason_of(fault)) &&
+		    strcmp(text_of(other, "hint"), text_of(fault, "hint")) == 0)
+			error = json_object_array_get_idx(errors, i);
+	}
+	if (!error) {
+		error = json_object_new_object();
+		json_object_object_add(error, "fault", json_object_get(fault));
+		json_object_object_add(error, "names", json_object_new_object());
+		json_object_array_add(errors, error);
+	}
+	json_object_object_add(member_of(error, "names"), text_of(fault, "what"), NULL);
+}
+
+/* Prints the hint only if it differs from @previous_hint. */
+static void print_merged_error(struct context *context, struct json_object *error,
+			       const char *previous_hint)
+{
+	const struct reason reason = reason_of(member_of(error, "fault"));
+	const char *hint = text_of(member_of(error, "fault"), "hint");
+	cleanup(freep) char *names = NULL;
+	size_t size = 0;
+	FILE *out = open_memstream(&names, &size);
+
+	if (!out)
+		abort();
+	json_object_object_foreach(member_of(error, "names"), name, value)
+		fprintf(out, "%s%s", ftell(out) > 0 ? ", " : "", name);
+	fclose(out);
+	if (strcmp(hint, previous_hint) == 0)
+		hint = NULL;
+	if (!reason.has_name)
+		report_error(context, hint, "%s: %s", names, reason.text);
+	else if (json_object_object_length(member_of(error, "names")) == 1)
+		report_error(context, hint, "%s", reason.text);
 	else
-		report_error(context, repeated ? NULL : new_hint, "%s: %s", what, reason);
-	*hint = new_hint;
+		report_error(context, hint, "%.*s%s%s", reason.name_at, reason.text, names,
+			     reason.after_name);
+}
+
+/*
+ * A portal that does not respond has the result "ok", because the login can succeed through other
+ * portals. If it does not, the error of the request repeats the detail of one such result. Returns
+ * that error for the portal of @result, or NULL if @result has another detail.
+ */
+static struct json_object *unresponsive_fault(struct json_object *reply, const char *list,
+					      struct json_object *result)
+{
+	struct json_object *overall = member_of(reply, "fault");
+	const struct reason own = split_reason(text_of(result, "what"), text_of(result, "detail"));
+
+	for (size_t i = 0; overall && i < length_of(reply, list); i++) {
+		struct json_object *other = element_of(reply, list, i);
+		struct json_object *fault;
+
+		if (strcmp(text_of(other, "detail"), text_of(overall, "reason")) != 0 ||
+		    !is_same_reason(own,
+				    split_reason(text_of(other, "what"), text_of(other, "detail"))))
+			continue;
+		fault = json_object_new_object();
+		json_add_text(fault, "what", text_of(result, "what"));
+		json_add_text(fault, "reason", text_of(result, "detail"));
+		json_add_text(fault, "hint", text_of(overall, "hint"));
+		return fault;
+	}
+	return NULL;
 }
 
 enum status report_results(struct context *context, struct json_object *reply, const char *list,
 			   const char *empty)
 {
-	struct json_object *overall = member_of(reply, "fault");
+	cleanup(json_putp) struct json_object *errors = json_object_new_array();
 	const size_t count = length_of(reply, list);
-	enum status status = STATUS_DONE;
-	const char *hint = NULL;
+	const char *hint = "";
 
 	if (context->json)
 		merge_json(context, reply);
 	for (size_t i = 0; i < count; i++) {
 		struct json_object *result = element_of(reply, list, i);
+		cleanup(json_putp) struct json_object *fault =
+			flag_of(result, "ok") ? unresponsive_fault(reply, list, result)
+					      : json_object_get(member_of(result, "fault"));
 
-		if (flag_of(result, "ok")) {
-			if (context->json)
-				continue;
+		if (fault || !flag_of(result, "ok"))
+			add_error(errors, fault);
+		else if (!context->json)
 			print_line(&context->screen, "%s%s%s", text_of(result, "what"),
 				   has(result, "detail") ? ": " : "", text_of(result, "detail"));
-			continue;
-		}
-		report_fault(context, member_of(result, "fault"), &hint);
-		status = STATUS_FAILED;
 	}
-	/*
-	 * The overall error repeats the first per-object failure, so print it only if there was
-	 * none.
-	 */
-	if (overall && status == STATUS_DONE) {
-		report_fault(context, overall, &hint);
-		status = STATUS_FAILED;
+	/* The error of the request repeats the first error of an object, if there is one. */
+	if (has(reply, "fault") && json_object_array_length(errors) == 0)
+		add_error(errors, member_of(reply, "fault"));
+	for (size_t i = 0; i < json_object_array_length(errors); i++) {
+		print_merged_error(context, json_object_array_get_idx(errors, i), hint);
+		hint = text_of(member_of(json_object_array_get_idx(errors, i), "fault"), "hint");
 	}
-	if (count == 0 && status == STATUS_DONE && empty && !context->json)
+	if (json_object_array_length(errors) > 0)
+		return STATUS_FAILED;
+	if (count == 0 && empty && !context->json)
 		fprintf(context->screen.out, "%s\n", empty);
-	return status;
+	return STATUS_DONE;
 }
 
 enum status show_results(struct context *context, const char *method,

@@ -289,6 +289,11 @@ struct exit_row {
 	"\"paths_usable\":3},\"problems\":[" problems "]}}\0"
 #define NUMBERS " | maps_ok=1;;;0;2 paths_usable=3;;;0;4\n"
 
+#define FAULT(what, reason) "{\"what\":\"" what "\",\"reason\":\"" reason "\",\"hint\":\"h\"}"
+#define FAILED(what, reason) "{\"what\":\"" what "\",\"fault\":" FAULT(what, reason) "}"
+#define DONE(what, detail) "{\"what\":\"" what "\",\"ok\":true,\"detail\":\"" detail "\"}"
+#define RESULTS(results, more) "{\"parameters\":{\"results\":[" results "]" more "}}\0"
+
 static const struct exit_row exit_rows[] = {
 	{ "monitoring: ok", "status --check", DAEMON("ok", ""), 0,
 	  "pathd ok: 2 maps, 3 of 4 paths usable" NUMBERS, "" },
@@ -380,6 +385,23 @@ static const struct exit_row exit_rows[] = {
 	  "\"reason\":\"refused\",\"hint\":\"h\",\"code\":111}}}\0",
 	  STATUS_FAILED, "p1: session 0\n",
 	  "pathctl: p2: refused\nhint: h\npathctl: p3 is gone\n" },
+	{ "portals with the same error share one message", "login iqn.a",
+	  RESULTS(FAILED("p1", "no login at p1: denied") "," FAILED("p2", "no login at p2: busy") "," FAILED(
+			  "p3", "no login at p3: denied") "," FAILED("p3", "no login at p3: denied"),
+		  ""),
+	  STATUS_FAILED, "",
+	  "pathctl: no login at p1, p3: denied\nhint: h\npathctl: no login at p2: busy\n" },
+	{ "a shared reason without a name follows the names", "rescan",
+	  RESULTS(FAILED("p1", "not logged in") "," FAILED("p2", "not logged in"), ""),
+	  STATUS_FAILED, "", "pathctl: p1, p2: not logged in\nhint: h\n" },
+	{ "the subject of a sentence does not become a list", "rescan",
+	  RESULTS(FAILED("p1", "p1 is gone") "," FAILED("p2", "p2 is gone"), ""), STATUS_FAILED, "",
+	  "pathctl: p1 is gone\nhint: h\npathctl: p2 is gone\n" },
+	{ "a login to which no portal responds has one error", "login iqn.a",
+	  RESULTS(DONE("p1", "no login at p1: no link to p1: timeout") "," DONE(
+			  "p2", "no login at p2: no link to p2: timeout"),
+		  ",\"fault\":" FAULT("iqn.a", "no login at p1: no link to p1: timeout")),
+	  STATUS_FAILED, "", "pathctl: no login at p1, p2: no link: timeout\nhint: h\n" },
 	{ "a discovery that failed as a whole", "portal add p",
 	  "{\"parameters\":{\"targets\":[],\"fault\":{\"what\":\"p\",\"reason\":\"p refused\","
 	  "\"hint\":\"h\",\"code\":111}}}\0",
