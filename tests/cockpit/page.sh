@@ -48,6 +48,8 @@ step "the page shows a portal that pathctl adds" 'ctl portal add "127.0.0.1:${pr
 step "a wrong CHAP secret shows the daemon's error, and its hint without pathctl's options" 'press "Log in: $iqn" && fill Authentication CHAP &&
 	fill "User name" alice && press "Persistent: log in again after a reboot" &&
 	fill Secret wrong-secret-1 && press "Log in" && see "dialog .alert" "authentication.*Hint: [^-]*secret[^-]*$"'
+step "both portals share that error" 'see "dialog .alert" "127.0.0.1:[0-9]+, 127.0.0.1:" &&
+	is "$(js "return document.querySelectorAll(\"dialog .alert\").length")" 1'
 step "the right secret leads to a map with two paths" 'fill Secret $secret && press "Log in" && dialog_closes &&
 	see "[data-map=mpath0][data-state=ok]" "2 of 2" && is "$(query "[.sessions[].auth]" session list)" "[\"chap\",\"chap\"]"'
 map=mpath0

@@ -2,7 +2,7 @@
 // The dialogs that change something. The daemon validates all input, and a dialog shows its errors. No dialog
 // sets `force`, so the daemon refuses to remove the last usable path of a map.
 import { button, count, fault, h, row, table, update } from "./dom.js";
-import { Failure, call, change, runPr } from "./varlink.js";
+import { Failure, call, change, merged, runPr } from "./varlink.js";
 
 export const PERMISSION_HINT = "Select “Limited access” in the top bar to turn on administrative access, or ask an " +
 	"administrator to add you to the group pathd and log in again. Its members can remove any map.";
@@ -194,7 +194,7 @@ export function logIn(target) {
 			cockpit.location.go("/");
 			if (untested.length > 0)
 				inform("The new settings have not been tested", [
-					untested.map(({ what, detail }) => fault({ what, reason: detail }, "warning")),
+					merged(untested.map(({ what, detail }) => ({ what, reason: detail }))).map(entry => fault(entry, "warning")),
 					h("p", "If the target rejects them, these sessions may be unable to reconnect after a failure.")]);
 		},
 	});
@@ -253,7 +253,8 @@ export const rescan = reporting(async ({ currentTarget: control }) => {
 		const before = new Set(await listVolumes());
 		const { results } = await call("Rescan", { everything: true, ignore_devices: true });
 		const added = (await listVolumes()).filter(name => !before.has(name));
-		const faults = results.filter(result => !result.ok && result.fault.code !== ENOTCONN).map(result => fault(result.fault));
+		const faults = merged(results.filter(result => !result.ok && result.fault.code !== ENOTCONN).map(result => result.fault))
+			.map(entry => fault(entry));
 
 		inform("Rescan finished", [h("p", `pathd scanned ${results.filter(result => result.ok).length} of ${count(results.length, "session")}. `,
 			added.length > 0 ? `New volumes: ${added.join(", ")}.` : "There are no new volumes."), faults]);

@@ -55,10 +55,39 @@ function exchange(request, isLast) {
 
 export const call = (method, parameters = {}) => exchange({ method: `org.pathd.${method}`, parameters }, () => true);
 
+// Returns a fault's reason without the name of its object, which "cannot connect to NAME" repeats.
+const pattern = (what, reason = "") => reason.replace(`${what}:`, "\0:").replace(` to ${what}:`, ":");
+
+// Returns one fault for all that differ only in the name of their object, as pathctl does.
+export function merged(faults) {
+	const groups = new Map();
+
+	for (const fault of faults) {
+		const key = JSON.stringify([pattern(fault.what, fault.reason), fault.hint]);
+
+		groups.set(key, [...groups.get(key) ?? [], fault]);
+	}
+	return [...groups.values()].map(group => {
+		const what = [...new Set(group.map(fault => fault.what))].join(", ");
+
+		return what === (group[0].what ?? "") ? group[0]
+			: { ...group[0], what, reason: pattern(group[0].what, group[0].reason).replace("\0", () => what) };
+	});
+}
+
+// A portal that does not respond has the result "ok", because the login can succeed through other portals.
+// If it does not, the fault of the request repeats the detail of one such result.
+function failUnresponsive(results, fault) {
+	const first = fault && results.find(result => result.detail === fault.reason);
+
+	return results.map(({ what, detail }, i) => first && pattern(what, detail) === pattern(first.what, first.detail)
+		? { what, ok: false, fault: { ...fault, what, reason: detail } } : results[i]);
+}
+
 // Throws if the reply reports a fault for the request or for one of its objects.
 function checked(reply) {
-	const results = reply.results ?? reply.targets ?? [];
-	const faults = results.filter(result => !result.ok).map(result => result.fault);
+	const results = failUnresponsive(reply.results ?? reply.targets ?? [], reply.fault);
+	const faults = merged(results.filter(result => !result.ok).map(result => result.fault));
 
 	if (faults.length === 0 && reply.fault)
 		faults.push(reply.fault);
