@@ -8,6 +8,7 @@
 
 #include "pathctl/cli/context.h"
 #include "pathctl/cli/wrap.h"
+#include "lib/call.h"
 #include "lib/json.h"
 #include "lib/text.h"
 #include "login-options.h"
@@ -81,6 +82,40 @@ static enum status log_in_through_hba(struct context *context, const struct argu
 	return status;
 }
 
+/* Whether the reply @login reports the success of @session or, if that is NULL, of any session. */
+static bool has_session(struct json_object *login, struct json_object *session)
+{
+	for (size_t i = 0; i < length_of(login, "results"); i++) {
+		struct json_object *result = element_of(login, "results", i);
+
+		if (flag_of(result, "ok") && has(result, "session") &&
+		    (!session || number_of(result, "session") == number_of(session, "id")))
+			return true;
+	}
+	return false;
+}
+
+/* Whether the reply @login has a session that pathd does not restore at boot. */
+static bool ends_at_reboot(struct context *context, const char *target, struct json_object *login)
+{
+	cleanup(json_putp) struct json_object *reply = NULL;
+	struct json_object *parameters;
+
+	if (!has_session(login, NULL))
+		return false;
+	parameters = json_object_new_object();
+	json_add_text(parameters, "target", target);
+	pathd_call(context->socket_path, "ListSessions", parameters, (int)context->timeout_s * 1000,
+		   &reply, &(struct fault){ 0 });
+	for (size_t i = 0; i < length_of(reply, "sessions"); i++) {
+		struct json_object *session = element_of(reply, "sessions", i);
+
+		if (!flag_of(session, "persistent") && has_session(login, session))
+			return true;
+	}
+	return false;
+}
+
 static enum status log_in_with_daemon(struct context *context, const struct arguments *arguments)
 {
 	cleanup(json_putp) struct json_object *reply = NULL;
@@ -102,8 +137,16 @@ static enum status log_in_with_daemon(struct context *context, const struct argu
 	status = try_method(context, "Login", parameters, "adapter-login", &reply);
 	if (status != STATUS_DONE)
 		return status;
-	return reply ? report_devices(context, reply, NULL)
-		     : log_in_through_hba(context, arguments);
+	if (!reply)
+		return log_in_through_hba(context, arguments);
+	status = report_devices(context, reply, NULL);
+	if (!context->json && !arguments_flag(arguments, "persistent") &&
+	    !arguments_flag(arguments, "persistent-only") &&
+	    ends_at_reboot(context, arguments_word(arguments, 0), reply))
+		report_note(
+			context,
+			"note: this login ends at the next reboot; to keep it, add --persistent");
+	return status;
 }
 
 static enum status run_login(struct context *context, const struct arguments *arguments)

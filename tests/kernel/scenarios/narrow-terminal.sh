@@ -44,7 +44,9 @@ equals "a login to which no portal responds prints one error, which names them" 
 	"$(grep -c 'cannot log in' "$work/screen") $(grep -o :3260 "$work/screen" | wc -l)" "1 4"
 for k in 1 2; do fault black off $k; done
 
-check "the login succeeds" ctl login "$iqn" --persistent || exit
+refused "a login that is not persistent has a note" "^note: .*--persistent" 0 ctl login "$iqn"
+check "the login becomes persistent" ctl login "$iqn" --persistent || exit
+equals "a further login has no note" "$(ctl login "$iqn" 2>&1 >/dev/null)" ""
 check "the map has four paths" wait_until 30 has_usable mpath0 4
 check "the LUN is required, and a cluster disk" eval 'ctl require add mpath0 &&
 	ctl node set --cluster-id aabbccccbbaa --node-id 1 --nodes 1=alpha,2=beta,3=gamma,4=delta,5=epsilon && ctl pr join mpath0'

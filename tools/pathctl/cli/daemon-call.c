@@ -46,6 +46,7 @@ void report_note(const struct context *context, const char *format, ...)
 	if (vasprintf(&text, format, arguments) < 0)
 		text = NULL;
 	va_end(arguments);
+	fflush(context->screen.out); /* keeps the order if both streams go to the same file */
 	print_line(&screen, "%s", text ?: "out of memory");
 }
 

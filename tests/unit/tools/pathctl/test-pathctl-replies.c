@@ -188,12 +188,62 @@ static void commands_exit_with_their_documented_status(void **state)
 	}
 }
 
+#define LOGIN                                                                                         \
+	{                                                                                             \
+		"Login",                                                                              \
+			"{\"parameters\":{\"results\":[{\"what\":\"p\",\"ok\":true,\"session\":2}]}}" \
+	}
+#define SESSIONS(first, second)                                                                  \
+	{                                                                                        \
+		"ListSessions", "{\"parameters\":{\"sessions\":[{\"id\":1,\"persistent\":" first \
+				"},{\"id\":2,\"persistent\":" second "}]}}"                      \
+	}
+
+static const struct note_row {
+	const char *words[5];
+	struct fake_reply replies[3];
+	const char *out;
+	const char *errors;
+} note_rows[] = {
+	{ { "login", "iqn.a" },
+	  { LOGIN, SESSIONS("true", "false") },
+	  "p\n",
+	  "note: this login ends at the next reboot; to keep it, add --persistent\n" },
+	{ { "login", "iqn.a" }, { LOGIN, SESSIONS("false", "true") }, "p\n", "" },
+	{ { "login", "iqn.a" }, { LOGIN }, "p\n", "" },
+};
+
+static void notes_go_to_standard_error(void **state)
+{
+	for (const struct note_row *row = note_rows; row < note_rows + ARRAY_SIZE(note_rows);
+	     row++) {
+		struct fake_pathd *daemon = fake_pathd_start(row->replies);
+		const char *words[8] = { "pathctl" };
+		cleanup(freep) char *out_text = NULL;
+		cleanup(freep) char *error_text = NULL;
+		size_t out_length, error_length;
+		FILE *out = open_memstream(&out_text, &out_length);
+		FILE *errors = open_memstream(&error_text, &error_length);
+		int count = 1;
+
+		for (const char *const *word = row->words; *word; word++)
+			words[count++] = *word;
+		assert_int_equal(pathctl_main(count, words, out, errors), STATUS_DONE);
+		fclose(out);
+		fclose(errors);
+		free(fake_pathd_stop(daemon));
+		assert_string_equal(out_text, row->out);
+		assert_string_equal(error_text, row->errors);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(edit_reports_the_failed_changes_of_maps_only),
 		cmocka_unit_test(quirk_is_found_only_by_its_whole_name),
 		cmocka_unit_test(commands_exit_with_their_documented_status),
+		cmocka_unit_test(notes_go_to_standard_error),
 	};
 
 	return cmocka_run_group_tests_name("pathctl replies", tests, NULL, NULL);
