@@ -130,7 +130,8 @@ static enum status remove_map(struct context *context, const struct arguments *a
 	parameters = json_object_new_object();
 	json_add_text(parameters, "map", arguments_word(arguments, 0));
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
-	return show(context, "RemoveMap", parameters, NULL);
+	return show_change(context, "RemoveMap", parameters, NULL, "%s: map removed",
+			   arguments_word(arguments, 0));
 }
 
 static enum status detach(struct context *context, const struct arguments *arguments)
@@ -145,7 +146,9 @@ static enum status detach(struct context *context, const struct arguments *argum
 		return status;
 	}
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
-	return show(context, "DetachLun", parameters, print_detached);
+	return show_change(context, "DetachLun", parameters, print_detached, "%s%s%s: detached",
+			   arguments_word(arguments, 0), arguments->word_count > 1 ? " LUN " : "",
+			   arguments_word(arguments, 1) ?: "");
 }
 
 static enum status run_detach(struct context *context, const struct arguments *arguments)

@@ -148,7 +148,8 @@ static enum status run_rename(struct context *context, const struct arguments *a
 	struct json_object *parameters = map_parameters(arguments);
 
 	json_add_text(parameters, "name", arguments_word(arguments, 1));
-	return map_change(context, "RenameMap", parameters, arguments_word(arguments, 1));
+	return show_change(context, "RenameMap", parameters, NULL, "%s: renamed to %s",
+			   arguments_word(arguments, 0), arguments_word(arguments, 1));
 }
 
 static enum status run_switch(struct context *context, const struct arguments *arguments)
@@ -225,7 +226,8 @@ static enum status run_purge(struct context *context, const struct arguments *ar
 	struct json_object *parameters = map_parameters(arguments);
 
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
-	return show(context, "PurgeMap", parameters, NULL);
+	return show_change(context, "PurgeMap", parameters, NULL,
+			   "%s: stored name and settings deleted", arguments_word(arguments, 0));
 }
 
 static const struct option_spec map_list_options[] = {

@@ -78,6 +78,14 @@ enum status show(struct context *context, const char *method, struct json_object
 		 void (*print)(const struct screen *screen, struct json_object *reply));
 
 /**
+ * show_change - like show(), for a change whose reply has nothing else to print if it succeeds.
+ * @format: confirms the change on standard error, unless nothing has changed or --json was given
+ */
+enum status show_change(struct context *context, const char *method, struct json_object *parameters,
+			void (*print)(const struct screen *screen, struct json_object *reply),
+			const char *format, ...) __attribute__((format(printf, 5, 6)));
+
+/**
  * show_results - call a method and print its reply, whose member @list has one Result per object.
  * @empty: message to print if the list is empty; may be NULL
  *

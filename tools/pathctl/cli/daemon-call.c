@@ -278,6 +278,29 @@ enum status show(struct context *context, const char *method, struct json_object
 	return status;
 }
 
+enum status show_change(struct context *context, const char *method, struct json_object *parameters,
+			void (*print)(const struct screen *screen, struct json_object *reply),
+			const char *format, ...)
+{
+	cleanup(json_putp) struct json_object *reply = NULL;
+	enum status status;
+	va_list arguments;
+	char text[600];
+
+	if (context->json)
+		return show(context, method, parameters, NULL);
+	status = call_method(context, method, parameters, &reply);
+	if (status != STATUS_DONE)
+		return status;
+	(print ?: print_unchanged)(&context->screen, reply);
+	va_start(arguments, format);
+	vsnprintf(text, sizeof(text), format, arguments);
+	va_end(arguments);
+	if (!has(reply, "unchanged"))
+		report_note(context, "%s", text);
+	return STATUS_DONE;
+}
+
 /* ---- results: one error for each cause ---- */
 
 /* The reason of an error, without the name of its object: "cannot log in at " and ": refused". */

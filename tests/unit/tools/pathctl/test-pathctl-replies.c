@@ -198,6 +198,10 @@ static void commands_exit_with_their_documented_status(void **state)
 		"ListSessions", "{\"parameters\":{\"sessions\":[{\"id\":1,\"persistent\":" first \
 				"},{\"id\":2,\"persistent\":" second "}]}}"                      \
 	}
+#define DONE                                       \
+	{                                          \
+		"org.pathd", "{\"parameters\":{}}" \
+	}
 
 static const struct note_row {
 	const char *words[5];
@@ -211,6 +215,12 @@ static const struct note_row {
 	  "note: this login ends at the next reboot; to keep it, add --persistent\n" },
 	{ { "login", "iqn.a" }, { LOGIN, SESSIONS("false", "true") }, "p\n", "" },
 	{ { "login", "iqn.a" }, { LOGIN }, "p\n", "" },
+	{ { "map", "rename", "a", "b" }, { DONE }, "", "a: renamed to b\n" },
+	{ { "map", "purge", "a" }, { DONE }, "", "a: stored name and settings deleted\n" },
+	{ { "lun", "detach", "a" }, { DONE }, "", "a: detached\n" },
+	{ { "lun", "detach", "iqn.a", "3" }, { DONE }, "", "iqn.a LUN 3: detached\n" },
+	{ { "lun", "detach", "a", "--map-only" }, { DONE }, "", "a: map removed\n" },
+	{ { "lun", "detach", "a", "--json" }, { DONE }, "{\n}\n", "" },
 };
 
 static void notes_go_to_standard_error(void **state)

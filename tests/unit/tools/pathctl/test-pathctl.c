@@ -254,7 +254,8 @@ static void check_call(void **state)
 	struct daemon daemon;
 	struct run run;
 
-	daemon_start(&daemon, "{\"parameters\":{}}\0");
+	/* Some commands confirm a change on standard error. */
+	daemon_start(&daemon, "{\"parameters\":{\"unchanged\":\"\"}}\0");
 	run = run_line(row->line, daemon.path);
 	daemon_stop(&daemon);
 	assert_string_equal(daemon.call, row->call);
