@@ -20,6 +20,7 @@ enum quantity_unit {
 	QUANTITY_S,
 	QUANTITY_MIN,
 	QUANTITY_H,
+	QUANTITY_D, /* only for input; scripts expect 24h in the output */
 	QUANTITY_BYTES,
 	QUANTITY_KIB,
 	QUANTITY_MIB,
@@ -38,6 +39,7 @@ static const struct quantity_unit_row {
 	[QUANTITY_S] = { "s", QUANTITY_US, 1000000 },
 	[QUANTITY_MIN] = { "min", QUANTITY_US, 60000000 },
 	[QUANTITY_H] = { "h", QUANTITY_US, 3600000000 },
+	[QUANTITY_D] = { "d", QUANTITY_US, 86400000000 },
 	[QUANTITY_BYTES] = { "B", QUANTITY_BYTES, 1 },
 	[QUANTITY_KIB] = { "KiB", QUANTITY_BYTES, 1 << 10 },
 	[QUANTITY_MIB] = { "MiB", QUANTITY_BYTES, 1 << 20 },
@@ -111,7 +113,8 @@ static inline struct quantity_text quantity_format(uint64_t value, enum quantity
 	struct quantity_text out = { "0" };
 
 	for (size_t i = unit; value > 0 && i < QUANTITY_UNITS; i++)
-		if (quantity_units[i].base == row->base && amount % quantity_units[i].factor == 0)
+		if ((i != QUANTITY_D || i == unit) && quantity_units[i].base == row->base &&
+		    amount % quantity_units[i].factor == 0)
 			snprintf(out.text, sizeof(out.text), "%" PRIu64 "%s",
 				 amount / quantity_units[i].factor, quantity_units[i].symbol);
 	return out;
@@ -143,6 +146,6 @@ static inline struct quantity_range_text quantity_expected(const char *text,
 	    !quantity_parse(text, (struct quantity_range){ base, 0, UINT64_MAX }, &value))
 		snprintf(out.text + length, sizeof(out.text) - length,
 			 ", as a whole number with %s",
-			 base == QUANTITY_US ? "us, ms, s, min or h" : "B, KiB, MiB or GiB");
+			 base == QUANTITY_US ? "us, ms, s, min, h or d" : "B, KiB, MiB or GiB");
 	return out;
 }

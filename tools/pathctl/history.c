@@ -142,7 +142,7 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct option_spec options[] = {
-	{ "since", "TIME", "only incidents within this time, such as 12h", false },
+	{ "since", "TIME", "only incidents within this time, such as 12h or 7d", false },
 	{ 0 },
 };
 

@@ -14,7 +14,7 @@ on_terminal() { # PATHCTL-COMMAND-LINE…: runs each, and writes their output to
 wide_lines() { grep -E '^.{81}' "$work/screen"; }
 check_all_commands() { # SITUATION
 	on_terminal {session,path,map,lun,portal,target,persistent,policy,adapter,require}" list" stats "pr status" "pr keys" \
-		"map show" "session show 1" "target show $iqn" "node show" status history "events --past"
+		"map show" "session show 1" "target show $iqn" "node show" status "history --since 1d" "events --past"
 	equals "$1: each command succeeds" "$(grep '^pathctl:' "$work/screen")" ""
 	equals "$1: no line is wider than the terminal" "$(wide_lines)" ""
 	on_terminal "session list"

@@ -22,6 +22,7 @@ static const struct row {
 	{ "30 s", QUANTITY_MS, 30000 },
 	{ "15min", QUANTITY_S, 900 },
 	{ "1h", QUANTITY_S, 3600 },
+	{ "1d", QUANTITY_S, 86400 },
 	{ "2ms", QUANTITY_US, 2000 },
 	{ "2000ms", QUANTITY_S, 2 },
 	{ "1500ms", QUANTITY_S, REJECTED },
@@ -82,6 +83,7 @@ static void only_a_bare_number_other_than_zero_lacks_its_unit(void **state)
 static void formatted_value_is_short_and_parses_to_itself(void **state)
 {
 	assert_string_equal(quantity_format(900000, QUANTITY_MS).text, "15min");
+	assert_string_equal(quantity_format(86400, QUANTITY_S).text, "24h");
 	assert_string_equal(quantity_format(1500, QUANTITY_MS).text, "1500ms");
 	assert_string_equal(quantity_format(4096, QUANTITY_KIB).text, "4MiB");
 	for (enum quantity_unit unit = 0; unit < QUANTITY_UNITS; unit++)
