@@ -275,6 +275,10 @@ node be2iscsi
 refused "import changes nothing if a login cannot be imported" "cannot import a required login" 1 import
 refused "the hint for an offload login names --keep-iscsid and the how-to" "use --keep-iscsid.*hardware.md" 1 import
 node tcp
+printf '%s\n' "node.session.queue_depth = 64" "node.session.cmds_max = 128" "node.leading_login = Yes" >>"$work/etc/iscsi/nodes/disks/192.0.2.1,3260"
+settings_in_report() { import --dry-run "$@" | grep -oE 'queue_depth|cmds_max|leading_login' | sort -u | xargs; }
+equals "the report has only what is skipped or changes behaviour" "$(settings_in_report)" "cmds_max leading_login"
+equals "with --json, it has every setting" "$(settings_in_report --json)" "cmds_max leading_login queue_depth"
 check "import --files-only imports a TCP login" import --files-only
 rm -r "$work/etc/iscsi/nodes"
 refused "import --files-only fails if it would drop an imported login" "would remove logins" 1 import --files-only

@@ -10,6 +10,7 @@
 #include "changeover.h"
 #include "config/config.h"
 #include "pathctl/cli/context.h"
+#include "pathctl/cli/wrap.h"
 #include "decisions.h"
 #include "edited.h"
 #include "effective.h"
@@ -17,7 +18,6 @@
 #include "import.h"
 #include "lib/json.h"
 #include "plan.h"
-#include "lib/text.h"
 #include "write.h"
 
 #define HARDWARE_HINT                                             \
@@ -31,20 +31,23 @@ static const char *const outcome_names[] = {
 	[PLAN_NOT_IMPORTED] = "not imported",
 };
 
-/* Settings that cannot be imported are printed last, where the user will notice them. */
+/*
+ * Prints only what is skipped or changes behaviour. Settings that cannot be imported come last,
+ * where the user will notice them.
+ */
 static void print(const struct screen *screen, const struct plan *plan)
 {
 	size_t counts[ARRAY_SIZE(outcome_names)] = { 0 };
 
 	for (size_t outcome = 0; outcome < ARRAY_SIZE(outcome_names); outcome++)
 		for (size_t i = 0; i < plan->line_count; i++) {
-			if (plan->lines[i].outcome != outcome)
+			const struct plan_line *line = &plan->lines[i];
+
+			if (line->outcome != outcome)
 				continue;
-			fprintf(screen->out, "%s: ", outcome_names[outcome]);
-			print_safe(screen->out, plan->lines[i].what, screen->utf8);
-			fputs(": ", screen->out);
-			print_safe(screen->out, plan->lines[i].how, screen->utf8);
-			fputc('\n', screen->out);
+			if (line->is_notable)
+				print_line(screen, "%s: %s: %s", outcome_names[outcome], line->what,
+					   line->how);
 			counts[outcome]++;
 		}
 	fprintf(screen->out,
@@ -129,9 +132,11 @@ static enum status run_import(struct context *context, const struct arguments *a
 	if (is_migrated) {
 		plan_drop_logins(&plan);
 		import_drop_stored_portals(&plan, root);
-		plan_report(&plan, PLAN_NOT_NEEDED, "the logins in the node records",
-			    "pathd's persistent logins have already replaced them; see "
-			    "`pathctl persistent list`");
+		plan_report_item(&plan, PLAN_NOT_NEEDED,
+				 &(struct plan_item){ .what = "the logins in the node records",
+						      .is_notable = true },
+				 "pathd's persistent logins have already replaced them; see "
+				 "`pathctl persistent list`");
 	}
 	if (context->json)
 		report_plan(context, &plan);
@@ -206,7 +211,7 @@ static enum status run(struct context *context, const struct arguments *argument
 }
 
 static const struct option_spec options[] = {
-	{ "dry-run", NULL, "only report what would be imported", false },
+	{ "dry-run", NULL, "only print the report", false },
 	{ "edited", "FILE", "apply a changed multipath.conf or initiatorname.iscsi", false },
 	{ "files-only", NULL, "write the configuration, but do not switch daemons", false },
 	{ "force", NULL, "import even if logins or credentials would be lost", false },
@@ -220,8 +225,8 @@ static const struct verb verbs[] = {
 	{ "", "", 0, 0, "Migrate from open-iscsi and multipath-tools",
 	  "Converts their node records, credentials, map names and settings to "
 	  "/etc/pathd/conf.d/00-import.conf, with the secrets in /etc/pathd/import. The "
-	  "original files are not modified. Each setting is reported as imported, not needed "
-	  "or not imported, and defaults that change are listed. pathd then takes over the sessions and maps from iscsid and "
+	  "original files are not modified. The report lists what is skipped or changes "
+	  "behaviour; --json lists every setting. pathd then takes over the sessions and maps from iscsid and "
 	  "multipathd without stopping I/O, and stores the automatic logins as persistent logins.\n\n"
 	  "With --revert, iscsid logs in alongside pathd and multipathd takes over the maps "
 	  "under the same names. pathd then logs out and is stopped. If iscsid cannot log in "

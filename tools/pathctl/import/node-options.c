@@ -10,14 +10,14 @@
 #include "lib/open-iscsi/record.h"
 #include "lib/open-iscsi/settings.h"
 
-/* The defaults of login options that can differ from open-iscsi's. */
-static const char *const pathd_defaults[][2] = {
+/* The login options whose defaults can differ from open-iscsi's: name, default and any remark. */
+static const char *const pathd_defaults[][3] = {
 	{ "abort-timeout", "5s" },
 	{ "login-timeout", "15s" },
 	{ "time2wait", "0" },
 	{ "header-digest", "prefer-none" },
 	{ "data-digest", "prefer-none" },
-	{ "queue-depth", "128" },
+	{ "queue-depth", "128", ", which the kernel rounds up to 241," },
 };
 
 static void report_default(struct plan *plan, const struct setting *setting)
@@ -30,8 +30,9 @@ static void report_default(struct plan *plan, const struct setting *setting)
 		if (strcmp(pathd_defaults[i][0], setting->option->option) == 0 &&
 		    strcmp(pathd_defaults[i][1], setting->text) != 0)
 			plan_report(plan, PLAN_CHANGED, what,
-				    "pathd's default is %s = %s instead of %s",
-				    pathd_defaults[i][0], pathd_defaults[i][1], setting->text);
+				    "pathd's default is %s = %s%s instead of %s",
+				    pathd_defaults[i][0], pathd_defaults[i][1],
+				    pathd_defaults[i][2] ?: "", setting->text);
 }
 
 static void import_setting(struct plan *plan, const struct record *record,

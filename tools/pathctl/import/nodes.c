@@ -302,9 +302,12 @@ static void bind_discovery(struct plan *plan, const char *portal, const char *bi
 static void report_imported_login(struct plan *plan, const char *what, const char *section,
 				  const char *portal, const char *binding, bool bound)
 {
-	const struct plan_item item = { .what = what, .section = section };
+	const bool keeps_binding = bound && plan_add(plan, section, "from", binding, NULL) == 0;
+	const struct plan_item item = { .what = what,
+					.section = section,
+					.is_notable = binding[0] && !keeps_binding };
 
-	if (bound && plan_add(plan, section, "from", binding, NULL) == 0)
+	if (keeps_binding)
 		plan_report_item(plan, PLAN_IMPORTED, &item, "[%s] portal = %s, from = %s", section,
 				 portal, binding);
 	else

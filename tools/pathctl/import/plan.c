@@ -109,6 +109,8 @@ __attribute__((format(printf, 4, 0))) static void add_line(struct plan *plan,
 		.how = take(how),
 		.in_conf = item->in_conf,
 		.section = copy_if(item->section),
+		.is_notable = item->is_notable || outcome == PLAN_CHANGED ||
+			      outcome == PLAN_NOT_IMPORTED,
 	};
 }
 

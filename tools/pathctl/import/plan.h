@@ -27,14 +27,16 @@ struct plan_item {
 	const char *what;    /* its description in the report */
 	bool in_conf;        /* it is a line of multipath.conf */
 	const char *section; /* the [login] or [portal] section that receives it; or NULL */
+	bool is_notable;     /* it is printed even if it is imported or not needed */
 };
 
 struct plan_line {
 	enum plan_outcome outcome;
-	char *what;    /* the item as it appears in the original files */
-	char *how;     /* the pathd equivalent, or why there is none */
-	bool in_conf;  /* the item is a line of multipath.conf */
-	char *section; /* the [login] or [portal] section that receives it; or NULL */
+	char *what;      /* the item as it appears in the original files */
+	char *how;       /* the pathd equivalent, or why there is none */
+	bool in_conf;    /* the item is a line of multipath.conf */
+	char *section;   /* the [login] or [portal] section that receives it; or NULL */
+	bool is_notable; /* the item is skipped, or pathd behaves differently */
 };
 
 struct plan_secret {

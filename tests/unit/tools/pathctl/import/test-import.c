@@ -124,7 +124,7 @@ struct row {
 
 static const struct row node_rows[] = {
 	{ "node.session.cmds_max = 256", PLAN_IMPORTED, "queue-depth = 241" },
-	{ "node.session.cmds_max = 128", PLAN_CHANGED, "queue-depth = 128 instead of 113" },
+	{ "node.session.cmds_max = 128", PLAN_CHANGED, "up to 241, instead of 113" },
 	{ "node.session.queue_depth = 64", PLAN_IMPORTED, "lun-queue-depth = 64" },
 	{ "node.session.cmds_max = 4096", PLAN_IMPORTED, "queue-depth = 4081" },
 	{ "node.session.cmds_max = 4097", PLAN_NOT_IMPORTED, "supports 1 to 4096" },
