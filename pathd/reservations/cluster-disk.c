@@ -256,7 +256,7 @@ void cluster_disk_on_response(struct map *map, const struct dsm_caller_request *
 
 	dsm_disk_on_response(disk, request, event);
 	cluster_disk_update(map);
-	if (is_good && dsm_caller_is_preempt(request))
+	if (is_good && dsm_caller_is_preempt(request) && request->service_key != request->key)
 		log_preempt(map, request->service_key);
 	/* A node without a key has one problem, and its remedy comes first. */
 	if (map->protection.blocked)

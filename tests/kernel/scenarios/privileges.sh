@@ -95,6 +95,19 @@ check_io_errors() {
 	umount /mnt
 	check "the map queues again" ctl map set "$map" --no-path auto
 }
+# A second daemon is node 2. It stops when it has registered its key.
+join_as_node_2() {
+	local work=$work/b pathd_run=$work/b pathd_state='' pathd_options=(--plane engine) pathd_pid
+	mkdir "$work" && start_pathd - <<<$'[initiator]\nname = iqn.2026-01.org.example:b'
+	ctl node set --cluster-id aabbccccbbaa --node-id 2 --nodes 1=a,2=b && ctl portal add 10.0.1.2 &&
+		ctl login "$iqn" --user bob --secret-file /etc/pathd/ours && ctl pr join mpath0 && end_pathd
+}
+check_fence() {
+	check "a second node joins" join_as_node_2 || return
+	check "it is fenced" ctl pr fence 2
+	check "the journal has the fence" wait_until 30 eval \
+		'journalctl PATHD_EVENT=key-preempted --no-pager | grep "map $map: .*aabbccccbbaa0002 (node 2)"'
+}
 early_instance() {
 	local restrictions
 	restrictions="$(status_of Seccomp) $(status_of CapBnd)"
@@ -121,6 +134,7 @@ kernel_plane() {
 	check "a write to the map succeeds" writes
 	check_exporter
 	check_qemu_helper
+	check_fence
 	equals "two threads of the daemon use SCHED_RR" "$(chrt -a -p "$(systemctl show -P MainPID pathd)" | grep -c SCHED_RR)" 2
 	at_least "the daemon's memory is locked (KiB)" "$(status_of VmLck)" 1000
 	fault carrier on 1
