@@ -5,8 +5,8 @@
 # It skips a page that has its own script, howto-PAGE.sh.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/guides.sh"
-needs jq mkfs.ext4 e2fsck
-guide_names='s/192\.0\.2\.10/10.0.1.2/g'
+needs jq mkfs.ext4 e2fsck ss
+guide_names='s/192\.0\.2\.10/10.0.1.2/g; s/198\.51\.100\.10/10.0.2.2/; s/eth2/i2/'
 
 has_state() { [ "$(map_field mpath0 state)" = "$1" ]; }
 write_file() { dd if="$work/data" of="/mnt/$1" bs=64k oflag=direct conv=fsync; }   # NAME
@@ -14,8 +14,28 @@ read_file() { dd if="/mnt/$1" bs=64k iflag=direct status=none | cmp - "$work/dat
 has_exited() { ! kill -0 "$1" 2>/dev/null; }
 all_paths() { fault disabled "$1" 1 && fault disabled "$1" 2; } # on|off
 
+policy() {
+	next_block policy
+	equals "policy: the last example applies" "$(map_field mpath0 policy)" failover
+	next_block policy
+	equals "policy: the default applies again" "$(map_field mpath0 policy)" least-queue-depth
+}
+
 troubleshooting() {
 	next_block troubleshooting
+	ip link set i2 down
+	check "troubleshooting: an incident is recorded" wait_until 30 eval 'ctl history | grep -q i2'
+	ip link set i2 up
+	check "troubleshooting: the link recovers" wait_until 30 has_state ok
+	next_block troubleshooting
+	check "troubleshooting: the history names the interface" block_shows "interface i2"
+	next_block troubleshooting
+	check "troubleshooting: the latency is shown" block_shows LATENCY
+	next_block troubleshooting
+	check "troubleshooting: ss shows the connections" block_shows '10\.0\.2\.2:'
+	check "troubleshooting: the interface is disabled" has_usable mpath0 1
+	next_block troubleshooting
+	check "troubleshooting: the interface is enabled again" wait_until 10 has_usable mpath0 2
 	next_block troubleshooting
 	check "troubleshooting: the initiator name is shown" block_shows "iqn\."
 	lio_disk other 16
@@ -28,8 +48,6 @@ troubleshooting() {
 	check "troubleshooting: the disabled path shows its reason" block_shows "held:.*out_of_service"
 	ctl path reinstate 1:0
 	check "troubleshooting: the map recovers" wait_until 10 has_state ok
-	next_block troubleshooting
-	check "troubleshooting: the latency is shown" block_shows LATENCY
 }
 
 hung_map() { # the remaining blocks of troubleshooting.md
@@ -69,6 +87,7 @@ head -c 256K /dev/urandom >"$work/data"
 mkfs.ext4 -q -E nodiscard /dev/mapper/mpath0 && mount /dev/mapper/mpath0 /mnt
 check "a file is written" write_file first || exit
 
+policy
 troubleshooting
 hung_map
 
