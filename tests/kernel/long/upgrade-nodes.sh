@@ -96,15 +96,26 @@ preinst() { # CONFIGURATION [SED-COMMAND]
 	sed "s,/etc/pathd/pathd.conf,$1,; s,--check-config,& --config $work/pathd.conf,; ${2:-}" "$PATHD_SOURCE/debian/pathd.preinst" |
 		PATH=$old/pathd:$old/tools:$PATH sh -s upgrade
 }
+own_preinst() { preinst "$work/pathd.conf" "s,(pathctl,& --socket=$pathd_run/pathd.sock,; s,/run/pathd/,$pathd_run/,"; }
 # The old version writes to such a disk without a key.
 refuse_unjoined_disks() {
-	reservation=yes start_node f 6 'use = no' 'aptpl = yes'
+	node_list=6=f reservation=yes start_node f 6 'use = no' 'aptpl = yes'
 	on f attach
 	check "node f writes with 'use = no'" on f wait_until 6 write_to one
-	refused "the package refuses to upgrade it" 'cluster disk without a key' 1 on f eval 'preinst "$work/pathd.conf"'
+	refused "the package refuses to upgrade it" 'cluster disk without a key' 1 on f own_preinst
 	sed -i '/^reservation = yes/d' "$work/f/pathd.conf"
 	check "node f reloads without 'reservation = yes'" on f ctl reload
-	check "the package then accepts the upgrade" on f eval 'preinst "$work/pathd.conf"'
+	check "the package then accepts the upgrade" on f own_preinst
+	sed -i '/^use = no/d' "$work/f/pathd.conf"
+	restart_node f
+	check "node f joins a LUN" on f wait_until 6 pr join "$(lio_wwid one)" --arbiter
+	check "node f leaves it" on f pr leave "$(lio_wwid one)"
+	on f eval 'echo "use = no" >>"$work/pathd.conf"'
+	restart_node f
+	check "node f writes to its former cluster disk" on f wait_until 6 write_to one
+	refused "the package refuses that too" 'cluster disk without a key' 1 on f own_preinst
+	check "node f retires the LUN" on f pr retire "$(lio_wwid one)"
+	check "the package accepts the upgrade again" on f own_preinst
 	end_node f
 }
 stays_out() { # NODE STATE
@@ -190,7 +201,7 @@ array_start
 # ---- the old version ----
 
 scenario_build=$old
-[ -n "$variant" ] || refuse_unjoined_disks
+[ "$variant" != --stopped ] || refuse_unjoined_disks
 start_a "${settings[@]}"
 attach
 for node in "${others[@]}"; do
