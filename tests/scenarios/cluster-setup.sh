@@ -137,7 +137,6 @@ exits "pr preempt needs --force for that key" 6 on a pr preempt 1122334455660001
 reports a disk9 preempt 1122334455660001 disk9 --force
 cannot_write "its owner cannot write" c 12
 reports b "disk10 disk9" leave --all
-equals "a leave is not logged as a fence" "$(on b event_count key-preempted)" 0
 exits "pr clear needs --force" 1 on a pr clear disk9
 reports a disk9 clear disk9 --force
 

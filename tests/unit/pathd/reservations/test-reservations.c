@@ -568,6 +568,14 @@ static bool recovers_and_fences(void)
 	       count_events_of(fixture, EVENT_KEY_PREEMPTED) == 1;
 }
 
+/* A leave sends this command. */
+static void preempt_of_the_own_key_is_not_logged_as_a_fence(void **state)
+{
+	log_in_and_join();
+	assert_int_equal(send_as_member(0, SCSI_PR_PREEMPT, OWN_KEY), SCSI_GOOD);
+	assert_int_equal(count_events_of(fixture, EVENT_KEY_PREEMPTED), 0);
+}
+
 static void member_recovers_and_fences_while_the_database_hangs(void **state)
 {
 	static struct pool_job job = { .run = wait_for_disk,
@@ -965,6 +973,7 @@ int main(void)
 		ENGINE(incapable_lun_gets_no_aptpl),
 		ENGINE(lio_gets_no_aptpl_by_default),
 		ENGINE(lio_gets_aptpl_if_it_is_configured),
+		ENGINE(preempt_of_the_own_key_is_not_logged_as_a_fence),
 		ENGINE(member_recovers_and_fences_while_the_database_hangs),
 		ENGINE(member_recovers_and_fences_while_the_database_is_full),
 		ENGINE(first_join_needs_the_database),
