@@ -122,6 +122,7 @@ static void on_registered(struct dsm_caller *caller, struct dsm_caller_path *pat
 	if (good) {
 		path->key = DSM_CALLER_KEY_PRESENT;
 		caller->lun.generation++;
+		caller->lun.listed++;
 		return;
 	}
 	/* If the LUN refuses the key on all paths, they must still handle I/O. */
@@ -243,22 +244,23 @@ static bool retry_read(struct dsm_caller *caller, struct dsm_caller_path *path, 
 }
 
 /*
- * Returns whether a path that has the key has returned a complete list of keys without it. Either the
- * key is lost, or the list is wrong: LIO responds for an empty substitute after LUN 0 was unmapped.
+ * Notes how often the caller's READ KEYS lists the key, and returns whether the paths need a test. If
+ * entries have gone, some paths have lost the key, or the list is wrong: LIO drops the registrations of
+ * a port when a LUN is unmapped there, and then responds for an empty substitute of LUN 0.
  */
-static bool omits_key(const struct dsm_caller *caller, const struct dsm_caller_path *path,
-		      const struct dsm_caller_event *event)
+static bool note_listed_keys(struct dsm_caller *caller, const struct dsm_caller_event *event)
 {
 	const struct dsm_caller_request *request = &caller->next.request;
 	const bool reads_keys = request->kind == DSM_CALLER_IN &&
 				request->action == SCSI_PR_READ_KEYS;
+	const uint32_t previous = caller->lun.listed;
 	struct scsi_pr_keys keys;
 
-	if (!reads_keys || path->key != DSM_CALLER_KEY_PRESENT ||
-	    scsi_pr_keys_decode(event->data, event->data_length, &keys) < 0)
+	if (!reads_keys || scsi_pr_keys_decode(event->data, event->data_length, &keys) < 0 ||
+	    keys.count < keys.total)
 		return false;
-	return keys.count == keys.total &&
-	       scsi_pr_keys_count(&keys, event->data, caller->record.key) == 0;
+	caller->lun.listed = scsi_pr_keys_count(&keys, event->data, caller->record.key);
+	return caller->lun.listed == 0 || caller->lun.listed < previous;
 }
 
 static void on_request(struct dsm_caller *caller, struct dsm_caller_path *path, enum result result,
@@ -282,8 +284,8 @@ static void on_request(struct dsm_caller *caller, struct dsm_caller_path *path, 
 	if (result == RESULT_GOOD && releases_unknown_key)
 		return;
 	/* Only the test of each path decides whether the key is lost. The read is then repeated. */
-	if (result == RESULT_GOOD && !caller->call.has_tested_paths &&
-	    omits_key(caller, path, event)) {
+	if (result == RESULT_GOOD && note_listed_keys(caller, event) && caller->record.key != 0 &&
+	    !caller->call.has_tested_paths) {
 		caller->call.has_tested_paths = true;
 		caller_recheck_paths(caller);
 		return;

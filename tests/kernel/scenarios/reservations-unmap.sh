@@ -36,6 +36,16 @@ for round in $(seq "${1:-2}"); do
 			at $node wait_until 3 eval 'has_registered 2 && has_registrations $node 2' || exit
 	done
 done
+
+# LIO drops the registrations of that port, and the idle nodes get no conflict.
+for port in 1 2; do
+	lio_no_lun $port 0
+	lio_lun $port 0 one
+	for node in a b; do
+		check "a brief unmap from port $port: node $node registers that path again" \
+			at $node wait_until 3 has_registrations $node 2 || exit
+	done
+done
 check "node a fences node b" agent off b
 cannot_write "node b cannot write" b one
 end_node b

@@ -374,6 +374,21 @@ static void empty_substitute_lun_is_no_fence(void **state)
 	RUN_UNTIL(paths_of(0) == 4);
 }
 
+static void idle_path_gets_a_dropped_registration_again(void **state)
+{
+	unsigned int changes;
+
+	log_in_and_join();
+	run_ms(10000);
+	reserve->luns[0].registration_count--;
+	RUN_UNTIL(registrations(0, OWN_KEY) == 4);
+	run_ms(10000);
+	changes = reserve->changes;
+	run_ms(10000);
+	assert_int_equal(reserve->changes, changes);
+	assert_int_equal(paths_of(0), 4);
+}
+
 static void member_gets_access_after_a_reboot(void **state)
 {
 	log_in_and_join();
@@ -961,6 +976,7 @@ int main(void)
 		ENGINE(unit_attention_of_a_reservation_command_reaches_the_path),
 		ENGINE(briefly_unmapped_lun_is_no_fence),
 		ENGINE(empty_substitute_lun_is_no_fence),
+		ENGINE(idle_path_gets_a_dropped_registration_again),
 		ENGINE(member_gets_access_after_a_reboot),
 		ENGINE(leave_requires_no_reboot),
 		ENGINE(loss_of_one_key_blocks_all_cluster_disks),
