@@ -6,6 +6,7 @@
 . "$kernel_lib/guides.sh"
 needs jq fio mkfs.ext4 resize2fs lsblk
 
+guide_names='/^systemctl daemon-reload/d' # this guest has no systemd
 has_size() { [ "$(blockdev --getsize64 /dev/mapper/data)" = $(($1 << 20)) ]; } # MIB
 
 network 2
