@@ -92,9 +92,15 @@ static void quirk_is_found_only_by_its_whole_name(void **state)
 	{                                                        \
 		call, "{\"parameters\":{\"status\":" status "}}" \
 	}
+#define DONE                                       \
+	{                                          \
+		"org.pathd", "{\"parameters\":{}}" \
+	}
+#define MOUNTED \
+	{ "ListVolumes", "{\"parameters\":{\"volumes\":[{\"map\":\"a\",\"mount_points\":[\"/mnt\"]}]}}" }
 
 static const struct exit_row {
-	const char *words[5];
+	const char *words[6];
 	struct fake_reply replies[FAKE_REPLIES_MAX];
 	enum status status;
 	const char *text; /* substring of the output and the errors */
@@ -164,6 +170,9 @@ static const struct exit_row {
 	  "reservation conflict" },
 	{ { "scsi", "a", "release" }, { SCSI2_DISK, STATUS_OF("\"5f06", "0") }, STATUS_DONE, "" },
 	{ { "scsi", "a", "cdb", "161000000000" }, { SCSI2_DISK }, STATUS_FAILED, "invalid field" },
+	{ { "map", "rename", "a", "b" }, { MOUNTED, DONE }, STATUS_FAILED, "mounted at /mnt" },
+	{ { "map", "rename", "a", "b", "--force" }, { MOUNTED, DONE }, STATUS_DONE, "renamed" },
+	{ { "map", "rename", "a", "a" }, { MOUNTED, DONE }, STATUS_DONE, "" },
 };
 
 static void commands_exit_with_their_documented_status(void **state)
@@ -197,10 +206,6 @@ static void commands_exit_with_their_documented_status(void **state)
 	{                                                                                        \
 		"ListSessions", "{\"parameters\":{\"sessions\":[{\"id\":1,\"persistent\":" first \
 				"},{\"id\":2,\"persistent\":" second "}]}}"                      \
-	}
-#define DONE                                       \
-	{                                          \
-		"org.pathd", "{\"parameters\":{}}" \
 	}
 
 static const struct note_row {
