@@ -54,6 +54,13 @@ static bool has_receded(const struct problem *before, const struct problem *now)
 	return is_same_condition(before, now) && now->sessions.count < before->sessions.count;
 }
 
+/* Returns whether an administrator has disabled its paths or removed its map. */
+static bool is_deliberate(const struct problem *problem)
+{
+	return (problem->cause && problem->cause->cause == CAUSE_PATH_DISABLED) ||
+	       (problem->kind == PROBLEM_MAP && problem->code == ENODEV && problem->manual);
+}
+
 static bool is_same(const struct problem *a, const struct problem *b)
 {
 	const bool has_several_objects = !*a->object || !*b->object;
@@ -62,7 +69,7 @@ static bool is_same(const struct problem *a, const struct problem *b)
 		return true;
 	/* A link that loses its carrier is later reported as flapping. */
 	if (a->kind == PROBLEM_INTERFACE)
-		return same_object(a, b);
+		return same_object(a, b) && is_deliberate(a) == is_deliberate(b);
 	if (a->kind != b->kind || a->cause != b->cause || a->event != b->event ||
 	    a->code != b->code)
 		return false;
@@ -275,6 +282,9 @@ static bool is_later_fault(const struct incident *incident, const struct problem
 static bool is_refined_by(const struct incident *incident, const struct problem *problem,
 			  uint64_t now_ms)
 {
+	/* An administrator's reaction to a fault must not replace it as the cause. */
+	if (is_deliberate(problem) && !is_deliberate(incident->diagnosis))
+		return false;
 	/* A stored diagnosis lists no sessions, and stays until this daemon has a better one. */
 	if (incident->has_stored_diagnosis && incident->state != INCIDENT_ABSENT)
 		return predates_restart(incident, problem);

@@ -51,6 +51,15 @@ static const struct sample no_address = {
 	.json = PROBLEM("interface", "eth2", "'cause':'address-removed','sessions':[1,2]"),
 	.sessions_down = 2,
 };
+static const struct sample slow_interface = {
+	.json = PROBLEM("interface", "eth2", "'cause':'path-marginal','sessions':[1,2]"),
+};
+static const struct sample disabled_interface = {
+	.json = PROBLEM("interface", "eth2", "'cause':'path-disabled','sessions':[1,2]"),
+};
+static const struct sample removed_map = {
+	.json = PROBLEM("map", "removed", "'code':19,'manual':true"), /* ENODEV */
+};
 static const struct sample no_route = {
 	/* ENETUNREACH */
 	.json = PROBLEM("portal", "route", "'cause':'no-network','code':101,'sessions':[1,2]"),
@@ -228,6 +237,15 @@ static const struct row rows[] = {
 	{ .name = "a cause replaces a lack of responses",
 	  .phases = { { &no_response, 5 }, { &no_carrier, 20 } },
 	  .incidents = "eth2 0-20 1; " },
+	{ .name = "disabling an interface does not replace its fault",
+	  .phases = { { &slow_interface, 100 }, { &disabled_interface, 200 } },
+	  .incidents = "eth2 0-100 1; eth2 100-200 1; " },
+	{ .name = "disabling an interface does not explain a stall",
+	  .phases = { { &stall, 10 }, { &disabled_interface, 50 } },
+	  .incidents = "stall 0-10 1; eth2 10-50 1; " },
+	{ .name = "removing a map does not explain its stall",
+	  .phases = { { &stall, 10 }, { &removed_map, 50 } },
+	  .incidents = "stall 0-10 1; removed 10-50 1; " },
 	{ .name = "the wait for a login after the repair does not replace the cause",
 	  .phases = { { &no_carrier, 20 }, { &no_response, 22 } },
 	  .incidents = "eth2 0-22 1; " },
@@ -469,6 +487,7 @@ static struct problem *problem_of(const struct sample *sample)
 	struct problem *problem = problem_read(json);
 
 	problem->since_us = get_number(json, "since_us");
+	problem->manual = json_object_get_boolean(json_object_object_get(json, "manual"));
 	problem->sessions.count = get_length(json, "sessions");
 	for (size_t i = 0; i < problem->sessions.count; i++)
 		problem->sessions.ids[0] |=
