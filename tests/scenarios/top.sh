@@ -130,6 +130,11 @@ check "then it shows the sessions of each interface" eventually line_after '^lo 
 screen >&2
 press v
 
+script -qec 'stty cols 80; pathctl top --count 1' /dev/null </dev/null | tr -d '\r' | tee "$work/terminal.txt" >&2
+check "--count on a terminal has the columns of the screen" grep -qE '^MAP/PATH +STATE, SHARE .* ERRORS$' "$work/terminal.txt"
+equals "it has a line for each path" "$(grep -cE '^ [0-9]+:[0-9]+ 127' "$work/terminal.txt")" 6
+equals "it has no wide line and no control characters" "$(LC_ALL=C.UTF-8 grep -cE '.{81}|[[:cntrl:]]' "$work/terminal.txt")" 0
+
 pathctl top --count 2 --sort iops >"$work/plain.txt"
 equals "a pipe gets each sample with a line for each map and path" "$(grep -cE '^(mpath|a-name)' "$work/plain.txt")" 18
 equals "a pipe gets no control characters" "$(grep -c '[[:cntrl:]]' "$work/plain.txt")" 0

@@ -34,10 +34,10 @@ struct top {
 	struct top_view view;
 	struct top_sample sample;
 	bool full_screen;
+	unsigned int samples;
 	/* Only for the full-screen output: */
 	char *error;      /* why there is no sample */
 	uint64_t poll_us; /* when the next query is due */
-	unsigned int samples;
 	bool shows_help;
 };
 
@@ -136,7 +136,7 @@ static enum status take_sample(struct top *top)
 
 	if (status == STATUS_DONE)
 		status = query_lists(top, &sample);
-	if (status == STATUS_DONE && top->full_screen)
+	if (status == STATUS_DONE && top->context->screen.width > 0 && !top->context->json)
 		status = query_details(top, &sample);
 	if (status != STATUS_DONE) {
 		top_sample_free(&sample);
@@ -182,6 +182,8 @@ static enum status run_plain(struct top *top)
 		top_sample_sort(&top->sample, top->view.sort, false);
 		if (top->context->json)
 			top_print_json(screen, &top->sample);
+		else if (screen->width > 0)
+			top_view_print(screen, &top->sample);
 		else
 			top_print_table(screen, &top->sample);
 		if (fflush(screen->out) != 0)
@@ -340,7 +342,7 @@ static enum status run(struct context *context, const struct arguments *argument
 
 static const struct option_spec options[] = {
 	{ "interval", "TIME", "time between samples (default: 1s, longer above 400 paths)", false },
-	{ "count", "N", "print N plain samples and exit, also on a terminal", false },
+	{ "count", "N", "print N samples and exit", false },
 	{ "sort", "COLUMN", "name (default), iops, throughput, latency, in-flight or errors",
 	  false },
 	{ 0 },

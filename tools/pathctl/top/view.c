@@ -53,6 +53,7 @@ struct area {
 	size_t first;
 	size_t end;
 	size_t count;
+	bool is_plain; /* print ordinary lines, without escape sequences */
 };
 
 /* ---- lines ---- */
@@ -82,6 +83,11 @@ __attribute__((format(printf, 3, 4))) static void put_line(struct area *area, co
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
 	text[prefix_length(text, area->width)] = '\0';
+	if (area->is_plain) {
+		print_safe(out, text, area->screen->utf8);
+		fputc('\n', out);
+		return;
+	}
 	fprintf(out, "\033[%zuH\033[%sm", area->top + index - area->first + 1,
 		area->screen->colour || is_bar ? style : STYLE_PLAIN);
 	print_safe(out, text, area->screen->utf8);
@@ -96,7 +102,7 @@ static void highlight(const struct area *area, size_t column, const char *style,
 {
 	FILE *out = area->screen->out;
 
-	if (!area->screen->colour || column + text_width(text) > area->width)
+	if (area->is_plain || !area->screen->colour || column + text_width(text) > area->width)
 		return;
 	fprintf(out, "\033[%zu;%zuH\033[%sm", area->top + area->count - area->first, column + 1,
 		style);
@@ -487,6 +493,29 @@ static void put_footer(const struct top_view *view, const struct screen *screen,
 	put_line(&area, STYLE_BAR, "%s", text);
 }
 
+static void put_headings(struct area *area, const struct labels *labels)
+{
+	put_line(area, STYLE_BAR, "%-*s %-*s" VALUES_FORMAT, (int)labels->width,
+		 views[labels->by].heading, (int)labels->state_width, "STATE, SHARE", "IOPS",
+		 "READ", "WRITE", "LATENCY", "FLIGHT", "HELD", "ERRORS", "  ",
+		 labels->is_wide ? "DETAILS" : "");
+}
+
+void top_view_print(const struct screen *screen, struct top_sample *sample)
+{
+	const struct top_view view = { .width = screen->width };
+	const struct labels labels = choose_labels(sample, &view);
+	struct area area = {
+		.screen = screen, .width = view.width, .end = SIZE_MAX, .is_plain = true
+	};
+
+	put_summary(&area, sample);
+	put_problems(&area, sample->status, length_of(sample->status, "problems"), false);
+	put_headings(&area, &labels);
+	put_list(&area, &view, sample, &labels);
+	fputc('\n', screen->out);
+}
+
 void top_view_draw(struct top_view *view, const struct screen *screen, struct top_sample *sample)
 {
 	const struct labels labels = choose_labels(sample, view);
@@ -497,10 +526,7 @@ void top_view_draw(struct top_view *view, const struct screen *screen, struct to
 	top_sample_sort(sample, view->sort, view->reverse);
 	put_summary(&head, sample);
 	put_fitting_problems(&head, sample->status, view->height / 3);
-	put_line(&head, STYLE_BAR, "%-*s %-*s" VALUES_FORMAT, (int)labels.width,
-		 views[view->by].heading, (int)labels.state_width, "STATE, SHARE", "IOPS", "READ",
-		 "WRITE", "LATENCY", "FLIGHT", "HELD", "ERRORS", "  ",
-		 labels.is_wide ? "DETAILS" : "");
+	put_headings(&head, &labels);
 	view->page = head.end - MIN_OF(head.count, head.end);
 
 	put_list(&list, view, sample, &labels);

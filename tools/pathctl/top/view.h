@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The full-screen output of `pathctl top`. */
+/* The output of `pathctl top` on a terminal. */
 #pragma once
 
 #include "sample.h"
@@ -24,6 +24,9 @@ struct top_view {
 
 /** top_view_draw - sort @sample, draw the whole screen, and limit ->first to the list. */
 void top_view_draw(struct top_view *view, const struct screen *screen, struct top_sample *sample);
+
+/** top_view_print - print the view by map as ordinary lines that fit the terminal. */
+void top_view_print(const struct screen *screen, struct top_sample *sample);
 
 /** top_view_draw_text - draw a screen that has only the lines of @text and a @footer. */
 void top_view_draw_text(const struct top_view *view, const struct screen *screen, const char *text,
