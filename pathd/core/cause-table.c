@@ -268,7 +268,7 @@ static const struct cause_row rows[] = {
 	{ CAUSE_NEEDS_FORCE, 0, "needs-force", "Busy", CAUSE_STATUS_FAILED,
 	  "pathd does this only if the request is forced (--force)" },
 	{ CAUSE_LUN_STILL_PRESENT, 0, "lun-still-present", "Busy", CAUSE_STATUS_FAILED,
-	  "a map can be purged only after its LUN is gone; log out of its targets first" },
+	  "a map can be purged only after its LUN is gone; first run `pathctl lun detach MAP`" },
 
 	/* Usage errors. */
 	{ CAUSE_BAD_POLICY, 0, "bad-policy", "InvalidValue", CAUSE_STATUS_FAILED,

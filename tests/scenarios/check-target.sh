@@ -35,6 +35,9 @@ cp "$work/tgt.img" "$work/before.img"
 check_json "a LUN with data is not used as a scratch LUN" 1 '.checks[-1].result == "not-scratch"' \
 	ctl check target "$iqn" --scratch-lun 1 "${chap[@]}"
 refused "the verdict lists what was not tested" "^Not tested: failover, registration, fencing, write-drain" 0 ctl check target "$iqn"
+script -qc "stty cols 80; $scenario_build/tools/pathctl --socket $work/run/pathd.sock check target $iqn" /dev/null </dev/null |
+	tr -d '\r' | tee "$work/terminal.txt" >&2
+equals "the output fits a terminal" "$(grep -c ^Verdict "$work/terminal.txt") $(grep -E '.{81}' "$work/terminal.txt")" "1 "
 check_json "without --scratch-lun, only the read-only checks run" 0 '.checks | length == 7' ctl check target "$iqn" \
 	--report "$work/report.txt"
 intact check "the LUN is unchanged" cmp "$work/tgt.img" "$work/before.img"

@@ -135,6 +135,9 @@ check "--count on a terminal has the columns of the screen" grep -qE '^MAP/PATH 
 equals "it has a line for each path" "$(grep -cE '^ [0-9]+:[0-9]+ 127' "$work/terminal.txt")" 6
 equals "it has no wide line and no control characters" "$(LC_ALL=C.UTF-8 grep -cE '.{81}|[[:cntrl:]]' "$work/terminal.txt")" 0
 
+script -qc 'stty cols 60; pathctl what-if lo' /dev/null </dev/null | tr -d '\r' >"$work/terminal.txt"
+equals "what-if wraps the line of a long name" "$(grep -c '^    [a-z]' "$work/terminal.txt") $(grep -cE '.{61}' "$work/terminal.txt")" "1 0"
+
 pathctl top --count 2 --sort iops >"$work/plain.txt"
 equals "a pipe gets each sample with a line for each map and path" "$(grep -cE '^(mpath|a-name)' "$work/plain.txt")" 18
 equals "a pipe gets no control characters" "$(grep -c '[[:cntrl:]]' "$work/plain.txt")" 0

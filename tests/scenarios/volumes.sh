@@ -77,6 +77,7 @@ fails_with "require remove rejects an unknown map and lists the required ones" m
 end_pathd
 start_pathd
 equals "require remove persists across a restart" "$(ctl require list --names)" logs
+refused "map purge of an attached LUN suggests a detach" "pathctl lun detach" 1 eval 'ctl wait logs && ctl map purge logs'
 check "map purge succeeds on a required map" eval 'ctl wait data && ctl wait logs && ctl lun detach logs && ctl map purge logs'
 end_pathd
 start_pathd

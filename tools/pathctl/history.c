@@ -127,17 +127,17 @@ static enum status run(struct context *context, const struct arguments *argument
 {
 	const char *since = arguments_value(arguments, "since");
 	struct json_object *parameters;
-	long long seconds = 0;
+	uint64_t seconds = 0;
 
-	if (since && argument_parse(context, "--since", since,
-				    (struct quantity_range){ QUANTITY_S, 1, SINCE_MAX_S },
-				    &seconds) != STATUS_DONE)
-		return STATUS_USAGE;
+	if (since &&
+	    !quantity_parse(since, (struct quantity_range){ QUANTITY_S, 1, SINCE_MAX_S }, &seconds))
+		return usage_error(context, "use a duration, such as 12h or 1d",
+				   "invalid value for --since: '%s'", since);
 	parameters = json_object_new_object();
 	json_add_text(parameters, "volume", arguments_word(arguments, 0));
 	if (since)
 		json_add_number(parameters, "since_us",
-				(int64_t)context->screen.now_us - seconds * 1000000);
+				(int64_t)context->screen.now_us - (int64_t)seconds * 1000000);
 	return show(context, "ListIncidents", parameters, print_history);
 }
 

@@ -95,18 +95,26 @@ static bool has_session(struct json_object *login, struct json_object *session)
 	return false;
 }
 
+/* Returns the reply of ListSessions, or NULL. */
+static struct json_object *query_sessions(struct context *context, const char *target)
+{
+	struct json_object *parameters = json_object_new_object();
+	struct json_object *reply = NULL;
+
+	json_add_text(parameters, "target", target);
+	pathd_call(context->socket_path, "ListSessions", parameters, (int)context->timeout_s * 1000,
+		   &reply, &(struct fault){ 0 });
+	return reply;
+}
+
 /* Whether the reply @login has a session that pathd does not restore at boot. */
 static bool ends_at_reboot(struct context *context, const char *target, struct json_object *login)
 {
 	cleanup(json_putp) struct json_object *reply = NULL;
-	struct json_object *parameters;
 
 	if (!has_session(login, NULL))
 		return false;
-	parameters = json_object_new_object();
-	json_add_text(parameters, "target", target);
-	pathd_call(context->socket_path, "ListSessions", parameters, (int)context->timeout_s * 1000,
-		   &reply, &(struct fault){ 0 });
+	reply = query_sessions(context, target);
 	for (size_t i = 0; i < length_of(reply, "sessions"); i++) {
 		struct json_object *session = element_of(reply, "sessions", i);
 
@@ -114,6 +122,29 @@ static bool ends_at_reboot(struct context *context, const char *target, struct j
 			return true;
 	}
 	return false;
+}
+
+/* The advice names a portal if the target has other sessions, which it must not end. */
+static void note_retries(struct context *context, const char *target)
+{
+	cleanup(json_putp) struct json_object *reply = query_sessions(context, target);
+	const char *portal = NULL;
+	bool has_others = false;
+
+	for (size_t i = 0; i < length_of(reply, "sessions"); i++) {
+		struct json_object *session = element_of(reply, "sessions", i);
+
+		if (flag_of(session, "persistent") && number_of(session, "logins") == 0)
+			portal = text_of(session, "portal");
+		else
+			has_others = true;
+	}
+	if (portal)
+		report_note(
+			context,
+			"note: the login stays stored, and pathd keeps retrying it; to remove it, "
+			"run `pathctl logout %s%s%s --persistent`",
+			target, has_others ? " --portal " : "", has_others ? portal : "");
 }
 
 static enum status log_in_with_daemon(struct context *context, const struct arguments *arguments)
@@ -140,6 +171,8 @@ static enum status log_in_with_daemon(struct context *context, const struct argu
 	if (!reply)
 		return log_in_through_hba(context, arguments);
 	status = report_devices(context, reply, NULL);
+	if (!context->json && status != STATUS_DONE && arguments_flag(arguments, "persistent"))
+		note_retries(context, arguments_word(arguments, 0));
 	if (!context->json && !arguments_flag(arguments, "persistent") &&
 	    !arguments_flag(arguments, "persistent-only") &&
 	    ends_at_reboot(context, arguments_word(arguments, 0), reply))

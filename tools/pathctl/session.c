@@ -113,16 +113,19 @@ static void print_traffic(const struct screen *screen, struct json_object *stats
 {
 	char in[32];
 	char out[32];
+	char commands[40] = "";
 	char text[200];
 
+	/* The kernel data plane does not count commands. */
+	if (number_of(stats, "commands") > 0)
+		snprintf(commands, sizeof(commands), "%lld commands, ",
+			 (long long)number_of(stats, "commands"));
 	format_bytes(number_of(stats, "bytes_in"), in, sizeof(in));
 	format_bytes(number_of(stats, "bytes_out"), out, sizeof(out));
 	snprintf(text, sizeof(text),
-		 "%lld commands, %s in, %s out, %lld in flight, %lld pings, %lld aborts, "
-		 "%lld digest errors",
-		 (long long)number_of(stats, "commands"), in, out,
-		 (long long)number_of(stats, "inflight"), (long long)number_of(stats, "pings"),
-		 (long long)number_of(stats, "aborts"),
+		 "%s%s in, %s out, %lld in flight, %lld pings, %lld aborts, %lld digest errors",
+		 commands, in, out, (long long)number_of(stats, "inflight"),
+		 (long long)number_of(stats, "pings"), (long long)number_of(stats, "aborts"),
 		 (long long)number_of(stats, "digest_errors"));
 	tree_note(screen, "", "traffic", text);
 }

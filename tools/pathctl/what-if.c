@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 
 #include "pathctl/cli/context.h"
+#include "pathctl/cli/wrap.h"
 #include "interfaces.h"
 #include "lib/json.h"
 #include "lib/text.h"
@@ -239,7 +240,7 @@ static enum status run(struct context *context, const struct arguments *argument
 
 		if (name)
 			status = report_error(
-				context, "`pathctl session list` shows the sessions",
+				context, "`pathctl path list` shows the interfaces and portals",
 				"%s is not the number, interface, portal, address, target or adapter of any session",
 				name);
 	}
@@ -251,7 +252,7 @@ static enum status run(struct context *context, const struct arguments *argument
 		if (context->json)
 			report_json(context, reply);
 		else
-			what_if_print(&context->screen, reply);
+			print_lines(&context->screen, reply, what_if_print);
 		status = count(reply, "all") + length_of(reply, "disks") > 0 ? STATUS_FAILED
 									     : STATUS_DONE;
 		json_object_put(reply);

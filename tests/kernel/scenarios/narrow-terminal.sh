@@ -14,7 +14,7 @@ on_terminal() { # PATHCTL-COMMAND-LINE…: runs each, and writes their output to
 wide_lines() { grep -E '^.{81}' "$work/screen"; }
 check_all_commands() { # SITUATION
 	on_terminal {session,path,map,lun,portal,target,persistent,policy,adapter,require}" list" stats "pr status" "pr keys" \
-		"map show" "session show 1" "target show $iqn" "node show" status "history --since 1d" "events --past"
+		"map show" "session show $(ctl session list --names | head -1)" "target show $iqn" "node show" status "history --since 1d" "events --past" "top --count 1"
 	equals "$1: each command succeeds" "$(grep '^pathctl:' "$work/screen")" ""
 	equals "$1: no line is wider than the terminal" "$(wide_lines)" ""
 	on_terminal "session list"
@@ -37,6 +37,8 @@ on_terminal "login $iqn"
 equals "a login that four portals reject prints one error, which names them" \
 	"$(grep -c '^pathctl:' "$work/screen") $(grep -o :3260 "$work/screen" | wc -l)" "1 4"
 equals "the error fits the terminal" "$(wide_lines)" ""
+refused "a persistent login that fails says how to remove it" "pathctl logout $iqn --persistent" 1 ctl login "$iqn" --persistent
+check "that command succeeds" ctl logout "$iqn" --persistent
 accept_initiators 1
 for k in 1 2; do fault black on $k; done
 on_terminal "login $iqn --login-timeout 1s"
@@ -51,6 +53,7 @@ check "the map has four paths" wait_until 30 has_usable mpath0 4
 check "the LUN is required, and a cluster disk" eval 'ctl require add mpath0 &&
 	ctl node set --cluster-id aabbccccbbaa --node-id 1 --nodes 1=alpha,2=beta,3=gamma,4=delta,5=epsilon && ctl pr join mpath0'
 check_all_commands healthy
+refused "a kernel session shows no count of commands" 'traffic +[0-9.]+ [KM]?i?B in' 0 ctl session show "$(ctl session list --names | head -1)"
 
 fault disabled on 1
 nap 20

@@ -13,6 +13,7 @@
 #include "lib/json.h"
 #include "lib/text.h"
 #include "pathctl/cli/context.h"
+#include "pathctl/cli/wrap.h"
 
 #define READ_ONLY_MS 25000 /* all read-only checks together */
 #define CALL_MS 10000      /* so that one unresponsive path leaves time for the other checks */
@@ -103,18 +104,22 @@ static void run_row(struct target_check *check, const struct check_row *row)
 
 static void print_entry(const struct screen *screen, struct json_object *entry)
 {
+	static const char indent[] = "                            "; /* the first two columns */
+
 	fprintf(screen->out, "%-8s %-18s ", text_of(entry, "verdict"), text_of(entry, "name"));
-	print_safe(screen->out, text_of(entry, "text"), screen->utf8);
+	wrap_print(screen, strlen(indent), indent, text_of(entry, "text"));
 	for (size_t i = 0; i < length_of(entry, "targets"); i++) {
-		fprintf(screen->out, "\n%28s", "");
-		print_safe(screen->out, json_object_get_string(element_of(entry, "targets", i)),
-			   screen->utf8);
+		fputs(indent, screen->out);
+		wrap_print(screen, strlen(indent), indent,
+			   json_object_get_string(element_of(entry, "targets", i)));
 	}
-	if (has(entry, "hint"))
-		fprintf(screen->out, "\n%28shint: %s", "", text_of(entry, "hint"));
+	if (has(entry, "hint")) {
+		fprintf(screen->out, "%shint: ", indent);
+		wrap_print(screen, strlen(indent) + strlen("hint: "), indent,
+			   text_of(entry, "hint"));
+	}
 	if (has(entry, "device_module"))
-		fprintf(screen->out, "\n\n%s", text_of(entry, "device_module"));
-	fputc('\n', screen->out);
+		fprintf(screen->out, "\n%s\n", text_of(entry, "device_module"));
 	fflush(screen->out);
 }
 
@@ -332,19 +337,23 @@ static enum status load(struct target_check *check, const char *target, long lon
 static void print_verdict(const struct target_check *check, struct json_object *report,
 			  bool scratch, const char *file)
 {
-	FILE *out = check->context->screen.out;
+	const struct screen *screen = &check->context->screen;
+	char names[512] = "";
 
 	if (check->worst == VERDICT_PROBLEM)
-		fputs("\nVerdict: the check has found a problem.", out);
+		fputs("\nVerdict: the check has found a problem.\n", screen->out);
 	else
-		fprintf(out, "\nVerdict: no problem was found%s.",
+		fprintf(screen->out, "\nVerdict: no problem was found%s.\n",
 			check->worst == VERDICT_WARNING ? ", but see the warnings" : "");
 	for (size_t i = 0; i < length_of(report, "not_tested"); i++)
-		fprintf(out, "%s%s", i == 0 ? "\nNot tested: " : ", ",
-			json_object_get_string(element_of(report, "not_tested", i)));
-	if (!scratch)
-		fputs(". The checks that write need --scratch-lun.", out);
-	fprintf(out, "%s%s\n", file ? "\nReport: " : "", file ?: "");
+		snprintf(names + strlen(names), sizeof(names) - strlen(names), "%s%s",
+			 i == 0 ? "" : ", ",
+			 json_object_get_string(element_of(report, "not_tested", i)));
+	if (*names)
+		print_line(screen, "Not tested: %s%s", names,
+			   scratch ? "" : ". The checks that write need --scratch-lun.");
+	if (file)
+		fprintf(screen->out, "Report: %s\n", file);
 }
 
 static enum status check_usage(struct context *context, const struct arguments *arguments)

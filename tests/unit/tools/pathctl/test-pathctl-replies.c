@@ -96,8 +96,22 @@ static void quirk_is_found_only_by_its_whole_name(void **state)
 	{                                          \
 		"org.pathd", "{\"parameters\":{}}" \
 	}
-#define MOUNTED \
-	{ "ListVolumes", "{\"parameters\":{\"volumes\":[{\"map\":\"a\",\"mount_points\":[\"/mnt\"]}]}}" }
+#define REFUSED_LOGIN                                                                                    \
+	{                                                                                                \
+		"Login",                                                                                 \
+			"{\"parameters\":{\"results\":[{\"what\":\"p\",\"fault\":{\"reason\":\"r\"}}]}}" \
+	}
+#define RETRIED(others)                                                                                \
+	{                                                                                              \
+		"ListSessions",                                                                        \
+			"{\"parameters\":{\"sessions\":[{\"portal\":\"p\",\"persistent\":true}" others \
+			"]}}"                                                                          \
+	}
+#define MOUNTED                                                                                        \
+	{                                                                                              \
+		"ListVolumes",                                                                         \
+			"{\"parameters\":{\"volumes\":[{\"map\":\"a\",\"mount_points\":[\"/mnt\"]}]}}" \
+	}
 
 static const struct exit_row {
 	const char *words[6];
@@ -173,6 +187,16 @@ static const struct exit_row {
 	{ { "map", "rename", "a", "b" }, { MOUNTED, DONE }, STATUS_FAILED, "mounted at /mnt" },
 	{ { "map", "rename", "a", "b", "--force" }, { MOUNTED, DONE }, STATUS_DONE, "renamed" },
 	{ { "map", "rename", "a", "a" }, { MOUNTED, DONE }, STATUS_DONE, "" },
+	{ { "history", "--since", "yesterday" }, { DONE }, STATUS_USAGE, "such as 12h or 1d" },
+	{ { "what-if", "eth9" }, { DONE }, STATUS_FAILED, "`pathctl path list`" },
+	{ { "login", "iqn.a", "--persistent" },
+	  { REFUSED_LOGIN, RETRIED("") },
+	  STATUS_FAILED,
+	  "`pathctl logout iqn.a --persistent`" },
+	{ { "login", "iqn.a", "--persistent" },
+	  { REFUSED_LOGIN, RETRIED(",{\"logins\":1}") },
+	  STATUS_FAILED,
+	  "`pathctl logout iqn.a --portal p --persistent`" },
 };
 
 static void commands_exit_with_their_documented_status(void **state)
