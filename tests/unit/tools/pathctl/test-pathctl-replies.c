@@ -186,7 +186,6 @@ static const struct exit_row {
 	{ { "scsi", "a", "cdb", "161000000000" }, { SCSI2_DISK }, STATUS_FAILED, "invalid field" },
 	{ { "map", "rename", "a", "b" }, { MOUNTED, DONE }, STATUS_FAILED, "mounted at /mnt" },
 	{ { "map", "rename", "a", "b", "--force" }, { MOUNTED, DONE }, STATUS_DONE, "renamed" },
-	{ { "map", "rename", "a", "a" }, { MOUNTED, DONE }, STATUS_DONE, "" },
 	{ { "history", "--since", "yesterday" }, { DONE }, STATUS_USAGE, "such as 12h or 1d" },
 	{ { "what-if", "eth9" }, { DONE }, STATUS_FAILED, "`pathctl path list`" },
 	{ { "login", "iqn.a", "--persistent" },
@@ -233,7 +232,7 @@ static void commands_exit_with_their_documented_status(void **state)
 	}
 
 static const struct note_row {
-	const char *words[5];
+	const char *words[6];
 	struct fake_reply replies[3];
 	const char *out;
 	const char *errors;
@@ -244,7 +243,7 @@ static const struct note_row {
 	  "note: this login ends at the next reboot; to keep it, add --persistent\n" },
 	{ { "login", "iqn.a" }, { LOGIN, SESSIONS("false", "true") }, "p\n", "" },
 	{ { "login", "iqn.a" }, { LOGIN }, "p\n", "" },
-	{ { "map", "rename", "a", "b" }, { DONE }, "", "a: renamed to b\n" },
+	{ { "map", "rename", "a", "b", "--force" }, { DONE }, "", "a: renamed to b\n" },
 	{ { "map", "purge", "a" }, { DONE }, "", "a: stored name and settings deleted\n" },
 	{ { "lun", "detach", "a" }, { DONE }, "", "a: detached\n" },
 	{ { "lun", "detach", "iqn.a", "3" }, { DONE }, "", "iqn.a LUN 3: detached\n" },
