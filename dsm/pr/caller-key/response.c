@@ -260,7 +260,8 @@ static bool note_listed_keys(struct dsm_caller *caller, const struct dsm_caller_
 	    keys.count < keys.total)
 		return false;
 	caller->lun.listed = scsi_pr_keys_count(&keys, event->data, caller->record.key);
-	return caller->lun.listed == 0 || caller->lun.listed < previous;
+	return caller->lun.listed < previous ||
+	       (caller->lun.listed == 0 && !caller->call.has_tested_paths);
 }
 
 static void on_request(struct dsm_caller *caller, struct dsm_caller_path *path, enum result result,
@@ -284,8 +285,7 @@ static void on_request(struct dsm_caller *caller, struct dsm_caller_path *path, 
 	if (result == RESULT_GOOD && releases_unknown_key)
 		return;
 	/* Only the test of each path decides whether the key is lost. The read is then repeated. */
-	if (result == RESULT_GOOD && note_listed_keys(caller, event) && caller->record.key != 0 &&
-	    !caller->call.has_tested_paths) {
+	if (result == RESULT_GOOD && note_listed_keys(caller, event) && caller->record.key != 0) {
 		caller->call.has_tested_paths = true;
 		caller_recheck_paths(caller);
 		return;

@@ -246,13 +246,15 @@ static bool is_leftover(uint64_t key)
 	return (sim_lun_count(&lun, key) > 0) != (sim_lun_count(&reference, key) > 0);
 }
 
-static void execute_on_reference(struct host *host, const struct sim_command *command)
+static void execute_on_reference(struct host *host, struct sim_command command)
 {
 	const struct dsm_caller_request *request = &host->request;
+	uint8_t data[SCSI_PR_IN_MAX]; /* the host must get the data of the real LUN */
 
 	CHECK(!host->executed || request->kind == DSM_CALLER_IN);
 	host->executed = true;
-	host->expected = run(&reference, host->reference, command);
+	command.data_in = data;
+	host->expected = run(&reference, host->reference, &command);
 	if (request->kind != DSM_CALLER_OUT)
 		return;
 	/* This RELEASE only reveals the key. Both LUNs get it again, and release at most once. */
@@ -318,7 +320,7 @@ static void execute(struct host *host)
 		return;
 	/* If an unconfirmed port is down, a path may have to stay unregistered. */
 	uncertain |= key_before == 0 && reference_key(host) != 0 && has_unconfirmed_port(host);
-	execute_on_reference(host, &command);
+	execute_on_reference(host, command);
 	note_preempts(host);
 	/* The leftover of an unregistered key keeps an all-registrants reservation in place. */
 	uncertain |= scsi_pr_type_all_hold(lun.type) && reference.registration_count == 0 &&
