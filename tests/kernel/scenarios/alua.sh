@@ -76,16 +76,19 @@ settle
 check "pr leave succeeds" pr leave "$map"
 equals "no registration is left after pr leave" "$(registrations a)" 0
 # Without explicit ACLs, LIO registers only the sender, and a join can start on either path.
-register_each_path() { # OPTION
+register_each_path() {
 	local disk
-	for disk in $(disks_of); do sg_persist --out --register "$1" --param-alltgpt "/dev/$disk" || return; done
+	for disk in $(disks_of); do
+		sg_persist --out --register --param-sark=aabbccccbbaa0001 --param-alltgpt "/dev/$disk" || return
+	done
 }
-check "sg_persist registers the node's key with ALL_TG_PT" register_each_path --param-sark=aabbccccbbaa0001
+check "sg_persist registers the node's key with ALL_TG_PT" register_each_path
 refused "pr join refuses a key that this node has not registered" "another host has registered" 6 pr join "$map"
 # LIO changes such a registration only through a command with ALL_TG_PT.
 refused "pr join --force names the remedy" "rejects REGISTER.*--param-alltgpt" 7 pr join "$map" --force
 check "the map is no cluster disk" is_state off
-check "sg_persist removes the registrations" register_each_path --param-rk=aabbccccbbaa0001
+check "sg_persist removes the registrations" sg_persist --out --register --param-rk=aabbccccbbaa0001 \
+	--param-alltgpt "/dev/$(disks_of 1)"
 check "pr join succeeds then" pr join "$map"
 check "the node has its key on both paths" wait_until 3 has_registrations a 2
 check "a write succeeds" wait_until 3 write

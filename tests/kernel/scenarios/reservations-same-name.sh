@@ -6,14 +6,23 @@ kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
+# A node sends its commands on its first path. If both nodes use the same portal group for that, LIO rejects the
+# preempt, and the fence fails.
+attach_in_order() { # PORT…
+	local port
+	for port; do
+		check "a login through port $port succeeds" ctl login "$iqn" --no-discovery --portal "10.0.$port.2" || exit
+	done
+}
+
 network 2
 start_udev
 lio_disk one 64
 lio_target "$iqn" 2 one
 start_node b 2 '[initiator]' 'name = iqn.2026-01.org.example:a'
-on b attach
+on b attach_in_order 2 1
 start_a
-attach
+attach_in_order 1 2
 join_disk one a b
 
 # The daemon of node b must not react during the fence.
