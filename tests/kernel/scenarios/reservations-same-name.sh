@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Two nodes are clones with one initiator name, and LIO confuses their registrations. A fence must not report a
-# false success.
+# false success. With the argument "together", both nodes log in through the same port first.
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
@@ -20,13 +20,21 @@ start_udev
 lio_disk one 64
 lio_target "$iqn" 2 one
 start_node b 2 '[initiator]' 'name = iqn.2026-01.org.example:a'
-on b attach_in_order 2 1
+if [ "${1:-}" = together ]; then on b attach_in_order 1 2; else on b attach_in_order 2 1; fi
 start_a
 attach_in_order 1 2
 join_disk one a b
 
 # The daemon of node b must not react during the fence.
 kill -STOP "$pid_b"
+if [ "${1:-}" = together ]; then
+	expected_failure "LIO rejects a preempt from a host with the holder's initiator name" 'rejected the preempt' \
+		check "the fence succeeds" agent off b
+	kill -CONT "$pid_b"
+	check "node a keeps its key" eval '[[ $(nodes_with_keys) == 1* ]]'
+	end_node b
+	exit
+fi
 check "the fence succeeds" agent off b
 equals "only node a has a key" "$(nodes_with_keys)" 1
 kill -CONT "$pid_b"
