@@ -14,7 +14,7 @@
 %global dracut_modules %{_exec_prefix}/lib/dracut/modules.d
 
 Name:           pathd
-Version:        0.4.0
+Version:        0.5.0
 Release:        1%{?dist}
 Summary:        iSCSI initiator and multipath manager
 License:        LGPL-2.1-or-later
@@ -335,6 +335,9 @@ fi
 %{_datadir}/cockpit/pathd/varlink.js
 
 %changelog
+* Tue Jan 05 2027 pathd maintainers <maintainers@pathd.invalid> - 0.5.0-1
+- See CHANGELOG.md
+
 * Mon Jan 04 2027 pathd maintainers <maintainers@pathd.invalid> - 0.4.0-1
 - See CHANGELOG.md
 
