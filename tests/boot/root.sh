@@ -97,7 +97,7 @@ check "the data LUNs become cluster disks" eval 'guest pathctl pr join $(for lun
 check "the LUN behind two HBAs has a map" guest within 60 pathctl map rename 35000c50000000001 near
 check "an LVM volume without _netdev is created on the HBA map" eval 'guest within 60 vgcreate -qq local /dev/mapper/near &&
 	guest lvcreate -qq -n lv -l 100%FREE local && use local /dev/local/lv defaults'
-check "the root map is renamed" guest pathctl map rename "$root_map" system --force
+check "the root map is renamed" guest pathctl map rename "$root_map" system
 check "status reports no problem" guest within 60 pathctl status --check
 check "the guest reboots" shut_down reboot || exit
 check "the reboot unmounts / and /var cleanly" eval 'is_clean "$work/root.img?offset=$root_offset" && is_clean "$work/var.img"'

@@ -143,39 +143,10 @@ static enum status map_change(struct context *context, const char *method,
 	return status;
 }
 
-/* systemd unmounts a file system when the device name in its line of /etc/fstab disappears. */
-static enum status check_unmounted(struct context *context, const char *map, const char *new_name)
-{
-	cleanup(json_putp) struct json_object *reply = NULL;
-	struct json_object *parameters = json_object_new_object();
-	struct json_object *volume;
-	enum status status;
-
-	json_add_text(parameters, "volume", map);
-	status = try_method(context, "ListVolumes", parameters, "map-not-found", &reply);
-	volume = element_of(reply, "volumes", 0);
-	if (length_of(volume, "mount_points") == 0 || !*text_of(volume, "map") ||
-	    strcmp(text_of(volume, "map"), new_name) == 0)
-		return status;
-	return report_error(
-		context,
-		"unmount it and update /etc/fstab first, or use --force if nothing refers to the old name",
-		"cannot rename map %s: it is mounted at %s, and systemd might unmount it",
-		text_of(volume, "map"),
-		json_object_get_string(element_of(volume, "mount_points", 0)));
-}
-
 static enum status run_rename(struct context *context, const struct arguments *arguments)
 {
-	const enum status status = arguments_flag(arguments, "force")
-					   ? STATUS_DONE
-					   : check_unmounted(context, arguments_word(arguments, 0),
-							     arguments_word(arguments, 1));
-	struct json_object *parameters;
+	struct json_object *parameters = map_parameters(arguments);
 
-	if (status != STATUS_DONE)
-		return status;
-	parameters = map_parameters(arguments);
 	json_add_text(parameters, "name", arguments_word(arguments, 1));
 	return show_change(context, "RenameMap", parameters, NULL, "%s: renamed to %s",
 			   arguments_word(arguments, 0), arguments_word(arguments, 1));
@@ -272,11 +243,6 @@ static const struct option_spec purge_options[] = {
 	{ 0 },
 };
 
-static const struct option_spec rename_options[] = {
-	{ "force", NULL, "rename the map even if it is mounted", false },
-	{ 0 },
-};
-
 static const struct option_spec set_options[] = {
 	{ "alias", "NAME", "second NBD export name; an empty value removes it", false },
 	{ "failback", "WHEN", "when I/O returns to a recovered preferred path: immediate or manual",
@@ -301,10 +267,10 @@ static const struct verb verbs[] = {
 	  "preferred port group is activated.",
 	  NULL, run_switch },
 	{ "rename", "MAP NAME", 2, 2, "Rename a map",
-	  "Its device node or NBD socket is renamed too. Unmount the map and update /etc/fstab "
-	  "first: systemd unmounts a file system, and stops its services, when the name of its "
-	  "device disappears. NBD clients stay connected.",
-	  rename_options, run_rename },
+	  "Its device node or NBD socket is renamed too, and clients stay connected. If /etc/fstab "
+	  "has the old name, unmount the map and change that file first. Otherwise systemd "
+	  "unmounts the file system and stops its services.",
+	  NULL, run_rename },
 	{ "accept", "MAP [WWID]", 1, 2, "Keep using a LUN whose identifiers have changed",
 	  "Use this only if the LUN still holds the same data: "
 	  "queued writes are sent to it. If its WWID or LUN number has changed, specify its current WWID.",

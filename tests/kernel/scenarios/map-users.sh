@@ -69,11 +69,10 @@ fault reset on 2
 
 # ---- rename while mounted ----
 
-refused "map rename refuses the name of a logical volume" "another device-mapper device" 1 ctl map rename "$volume" group-files --force
-refused "map rename refuses the name of the control device" "already in use" 1 ctl map rename "$volume" control --force
-refused "map rename refuses a mounted map" "mounted at /mnt/files" 1 ctl map rename "$volume" renamed
+refused "map rename refuses the name of a logical volume" "another device-mapper device" 1 ctl map rename "$volume" group-files
+refused "map rename refuses the name of the control device" "already in use" 1 ctl map rename "$volume" control
 check "map rename accepts its current name" ctl map rename "$volume" "$volume"
-check "map rename --force succeeds while mounted" ctl map rename "$volume" renamed --force
+check "map rename succeeds while mounted" ctl map rename "$volume" renamed
 check "rename: the new device node exists" wait_until 5 test -b /dev/mapper/renamed
 check "rename: the old device node is removed" wait_until 5 eval '! test -e "/dev/mapper/$volume"'
 volume=renamed

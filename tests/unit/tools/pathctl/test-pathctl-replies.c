@@ -107,11 +107,6 @@ static void quirk_is_found_only_by_its_whole_name(void **state)
 			"{\"parameters\":{\"sessions\":[{\"portal\":\"p\",\"persistent\":true}" others \
 			"]}}"                                                                          \
 	}
-#define MOUNTED                                                                                        \
-	{                                                                                              \
-		"ListVolumes",                                                                         \
-			"{\"parameters\":{\"volumes\":[{\"map\":\"a\",\"mount_points\":[\"/mnt\"]}]}}" \
-	}
 
 static const struct exit_row {
 	const char *words[6];
@@ -184,8 +179,6 @@ static const struct exit_row {
 	  "reservation conflict" },
 	{ { "scsi", "a", "release" }, { SCSI2_DISK, STATUS_OF("\"5f06", "0") }, STATUS_DONE, "" },
 	{ { "scsi", "a", "cdb", "161000000000" }, { SCSI2_DISK }, STATUS_FAILED, "invalid field" },
-	{ { "map", "rename", "a", "b" }, { MOUNTED, DONE }, STATUS_FAILED, "mounted at /mnt" },
-	{ { "map", "rename", "a", "b", "--force" }, { MOUNTED, DONE }, STATUS_DONE, "renamed" },
 	{ { "history", "--since", "yesterday" }, { DONE }, STATUS_USAGE, "such as 12h or 1d" },
 	{ { "what-if", "eth9" }, { DONE }, STATUS_FAILED, "`pathctl path list`" },
 	{ { "login", "iqn.a", "--persistent" },
@@ -243,7 +236,7 @@ static const struct note_row {
 	  "note: this login ends at the next reboot; to keep it, add --persistent\n" },
 	{ { "login", "iqn.a" }, { LOGIN, SESSIONS("false", "true") }, "p\n", "" },
 	{ { "login", "iqn.a" }, { LOGIN }, "p\n", "" },
-	{ { "map", "rename", "a", "b", "--force" }, { DONE }, "", "a: renamed to b\n" },
+	{ { "map", "rename", "a", "b" }, { DONE }, "", "a: renamed to b\n" },
 	{ { "map", "purge", "a" }, { DONE }, "", "a: stored name and settings deleted\n" },
 	{ { "lun", "detach", "a" }, { DONE }, "", "a: detached\n" },
 	{ { "lun", "detach", "iqn.a", "3" }, { DONE }, "", "iqn.a LUN 3: detached\n" },

@@ -194,7 +194,7 @@ static const struct call_row call_rows[] = {
 	{ "map set data --no-path queue",
 	  CALL("SetMap", "\"map\":\"data\",\"no_path\":\"queue\"") },
 	{ "map set data --no-path auto", CALL("SetMap", "\"map\":\"data\",\"no_path\":\"auto\"") },
-	{ "map rename data db --force", CALL("RenameMap", "\"map\":\"data\",\"name\":\"db\"") },
+	{ "map rename data db", CALL("RenameMap", "\"map\":\"data\",\"name\":\"db\"") },
 	{ "map switch data 2:0", CALL("SwitchMap", "\"map\":\"data\",\"path\":\"2:0\"") },
 	{ "map set data --alias=", CALL("SetMapAlias", "\"map\":\"data\"") },
 	{ "lun detach --map-only data --force",
@@ -407,7 +407,7 @@ static const struct exit_row exit_rows[] = {
 	  "{\"parameters\":{\"targets\":[],\"fault\":{\"what\":\"p\",\"reason\":\"p refused\","
 	  "\"hint\":\"h\",\"code\":111}}}\0",
 	  STATUS_FAILED, "", "pathctl: p refused\nhint: h\n" },
-	{ "a command that had nothing to do", "map rename a b --force",
+	{ "a command that had nothing to do", "map rename a b",
 	  "{\"parameters\":{\"unchanged\":\"the map is so already\"}}\0", STATUS_DONE,
 	  "nothing changed: the map is so already\n", "" },
 	{ "a watchdog gets no status 3 unless the daemon requires a reboot",
