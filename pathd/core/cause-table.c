@@ -280,10 +280,6 @@ static const struct cause_row rows[] = {
 	{ CAUSE_SET_BY_CONFIGURATION, 0, "set-by-configuration", "PermissionDenied",
 	  CAUSE_STATUS_FAILED,
 	  "edit that configuration file in /etc/pathd, then run `pathctl reload`" },
-	{ CAUSE_CREDENTIALS_NOT_GLOBAL, 0, "credentials-not-global", "NotSupported",
-	  CAUSE_STATUS_UNSUPPORTED,
-	  "pass the initiator's credentials (--user, --secret-file) to `pathctl portal add`, "
-	  "`target add` or `login`" },
 	{ CAUSE_ENGINE_ONLY, 0, "engine-only", "NotSupported", CAUSE_STATUS_UNSUPPORTED,
 	  "this requires plane = engine in pathd.conf; `pathctl status` shows which data plane is "
 	  "in use, and why" },

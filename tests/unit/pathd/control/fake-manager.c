@@ -443,11 +443,10 @@ int manager_node_set_name(struct manager *manager, const char *name,
 	return defer_reply(manager, reply, fault);
 }
 
-int manager_node_set_chap(struct manager *manager, const struct manager_chap_default *chap,
-			  const struct manager_reply *reply, struct fault *fault)
+int manager_node_set_target_secret(struct manager *manager, const struct secret *secret,
+				   const struct manager_reply *reply, struct fault *fault)
 {
-	note(manager, "node_set_chap %s incoming=%d %s secret=%d", or_none(chap->target),
-	     chap->incoming, or_none(chap->user), chap->secret ? chap->secret->length : -1);
+	note(manager, "node_set_target_secret %d", secret ? secret->length : -1);
 	return defer_reply(manager, reply, fault);
 }
 

@@ -289,11 +289,10 @@ size_t fixture_count_chap(struct fixture *fixture)
 
 void fixture_set_target_secret(struct fixture *fixture, const struct secret *secret)
 {
-	const struct manager_chap_default chap = { .incoming = true, .secret = secret };
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
 
-	assert_int_equal(manager_node_set_chap(fixture->manager, &chap, &reply, NULL), 0);
+	assert_int_equal(manager_node_set_target_secret(fixture->manager, secret, &reply, NULL), 0);
 	fixture_wait(fixture, &result);
 	assert_int_equal(result.code, 0);
 }

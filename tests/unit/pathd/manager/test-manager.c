@@ -1103,13 +1103,13 @@ static void concurrent_chap_change_keeps_new_node_name(void **state)
 	struct fixture *fixture = *state;
 	const char *name = "iqn.2026-01.org.example:node";
 	struct secret secret = { .bytes = "123456789abc", .length = 12 };
-	const struct manager_chap_default chap = { .incoming = true, .secret = &secret };
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
 	struct fault fault = { 0 };
 
 	assert_int_equal(manager_node_set_name(fixture->manager, name, NULL, &fault), 0);
-	assert_int_equal(manager_node_set_chap(fixture->manager, &chap, &reply, &fault), 0);
+	assert_int_equal(manager_node_set_target_secret(fixture->manager, &secret, &reply, &fault),
+			 0);
 	fixture_wait(fixture, &result);
 	assert_string_equal(manager_node_name(fixture->manager), name);
 	fixture_restart(fixture);
