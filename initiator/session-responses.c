@@ -245,7 +245,6 @@ static int on_nop_in(struct iscsi_session *session, struct iscsi_event *event, s
 	if (pdu.ttt != ISCSI_TAG_NONE)
 		tolerate(session, ISCSI_DEVIATION_NOP_IN);
 	session->ping.outstanding = false;
-	session->counters.ping_responses++;
 	event->kind = ISCSI_EVENT_PONG;
 	return 0;
 }
@@ -366,7 +365,6 @@ static int on_reject(struct iscsi_session *session, struct iscsi_event *event, s
 
 	if (result < 0)
 		return result;
-	session->counters.rejects++;
 	switch (rejected[0] & 0x3f) {
 	case ISCSI_OPCODE_SCSI_COMMAND:
 		return on_rejected_command(session, itt, pdu.reason, event);

@@ -48,7 +48,6 @@ static bool next_timeout(struct iscsi_session *session, uint64_t now_ms, struct 
 			continue;
 		slot_list_remove(session, list, slot);
 		slot->flags &= (uint16_t)~SLOT_TIMED;
-		session->counters.timeouts++;
 		event->kind = ISCSI_EVENT_TASK_TIMEOUT;
 		event->timeout.cookie = slot->cookie;
 		event->timeout.task = slot->itt;

@@ -33,8 +33,7 @@ void path_flap_reset(struct dsm_path *path);
 /** Return whether @reason is a verdict on commands, which ->rule can describe further. */
 bool path_is_verdict(enum dsm_path_reason reason);
 /** Change the state and stop the timers that do not apply to the new one. */
-void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason,
-		uint64_t now_ms);
+void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason);
 /** Enter USABLE, STANDBY or MARGINAL, and start periodic checks. */
 void path_enter_service(struct dsm_path *path, enum dsm_path_state state,
 			enum dsm_path_reason reason, uint64_t now_ms);

@@ -26,7 +26,7 @@ const struct dsm_path_config dsm_path_defaults = {
 	.marginal = true,
 };
 
-void dsm_path_init(struct dsm_path *path, const struct dsm_path_config *config, uint64_t now_ms)
+void dsm_path_init(struct dsm_path *path, const struct dsm_path_config *config)
 {
 	memset(path, 0, sizeof(*path));
 	path->config = config;
@@ -34,7 +34,6 @@ void dsm_path_init(struct dsm_path *path, const struct dsm_path_config *config, 
 	path->reason = DSM_PATH_REASON_NEW;
 	path->logged_state = path->state;
 	path->logged_reason = path->reason;
-	path->since_ms = now_ms;
 	path->retry_ms = config->retry_first_ms;
 }
 
@@ -89,9 +88,9 @@ static uint32_t request_check(struct dsm_path *path)
 	return DSM_PATH_DO_CHECK;
 }
 
-static uint32_t remove_path(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_ms)
+static uint32_t remove_path(struct dsm_path *path, enum dsm_path_reason reason)
 {
-	path_enter(path, DSM_PATH_REMOVED, reason, now_ms);
+	path_enter(path, DSM_PATH_REMOVED, reason);
 	path->timers = 0;
 	return DSM_PATH_DO_END;
 }
@@ -111,8 +110,7 @@ static uint32_t on_nexus_up(struct dsm_path *path, const struct dsm_path_event *
 	 * Probe an admin-failed path too: it may have unacknowledged writes that only it can drain.
 	 */
 	if (!path->admin_failed)
-		path_enter(path, DSM_PATH_PROBING, path->verdict ?: DSM_PATH_REASON_CONNECTED,
-			   event->now_ms);
+		path_enter(path, DSM_PATH_PROBING, path->verdict ?: DSM_PATH_REASON_CONNECTED);
 	path->verdict = DSM_PATH_REASON_NONE;
 	return request_probe(path, event->now_ms);
 }
@@ -129,7 +127,7 @@ static uint32_t on_nexus_down(struct dsm_path *path, uint64_t now_ms)
 	path->check_outstanding = false;
 	path_timer_clear(path, PATH_TIMER_PROBE);
 	if (!path->admin_failed)
-		path_enter(path, DSM_PATH_DOWN, DSM_PATH_REASON_NEXUS_LOST, now_ms);
+		path_enter(path, DSM_PATH_DOWN, DSM_PATH_REASON_NEXUS_LOST);
 	return 0;
 }
 
@@ -156,9 +154,9 @@ static uint32_t on_probe_done(struct dsm_path *path, const struct dsm_path_event
 	if (path->has_lun)
 		changes = dsm_lun_compare(&path->lun, event->lun);
 	if (changes & DSM_LUN_IDENTITY)
-		return remove_path(path, DSM_PATH_REASON_IDENTITY_CHANGED, event->now_ms);
+		return remove_path(path, DSM_PATH_REASON_IDENTITY_CHANGED);
 	if (changes & DSM_LUN_BLOCK_SIZE)
-		return remove_path(path, DSM_PATH_REASON_BLOCK_SIZE_CHANGED, event->now_ms);
+		return remove_path(path, DSM_PATH_REASON_BLOCK_SIZE_CHANGED);
 	store_probe_result(path, event->lun);
 	path->retry_ms = path->config->retry_first_ms;
 	if (!path->admin_failed)
@@ -205,7 +203,7 @@ static uint32_t stop_io_and_probe(struct dsm_path *path, uint64_t now_ms)
 {
 	path->verified = false;
 	if (!path->admin_failed)
-		path_enter(path, DSM_PATH_PROBING, DSM_PATH_REASON_IDENTITY_CHECK, now_ms);
+		path_enter(path, DSM_PATH_PROBING, DSM_PATH_REASON_IDENTITY_CHECK);
 	return request_probe(path, now_ms);
 }
 
@@ -247,7 +245,7 @@ static uint32_t on_good_check(struct dsm_path *path, uint64_t now_ms)
 		if (path->state == DSM_PATH_FAILED) /* the check began before the failure */
 			return 0;
 		path->needs_test = false;
-		path_enter(path, DSM_PATH_VERIFYING, path->reason, now_ms);
+		path_enter(path, DSM_PATH_VERIFYING, path->reason);
 	}
 	path->not_owner = false;
 	if (!path->lun.port.alua)
@@ -299,7 +297,7 @@ static uint32_t on_check_result(struct dsm_path *path, const struct dsm_path_eve
 		return on_group_check(path, rule, event->now_ms);
 	if (rule->action == DSM_ACTION_BUSY) { /* the LUN exists, but may not be ready */
 		if (path->state == DSM_PATH_VERIFYING) {
-			path_enter(path, DSM_PATH_FAILED, path->reason, event->now_ms);
+			path_enter(path, DSM_PATH_FAILED, path->reason);
 			path_timer_retry(path, event->now_ms);
 		}
 		return 0;
@@ -334,8 +332,6 @@ static uint32_t on_hint(struct dsm_path *path, const struct dsm_path_event *even
 {
 	if (!path->nexus_up || path->admin_failed)
 		return 0;
-	if (event->before_io)
-		return stop_io_and_probe(path, event->now_ms);
 	return request_background_probe(path, event->now_ms);
 }
 
@@ -371,10 +367,10 @@ static uint32_t on_other_paths_changed(struct dsm_path *path, const struct dsm_p
 	return 0;
 }
 
-static uint32_t on_admin_fail(struct dsm_path *path, uint64_t now_ms)
+static uint32_t on_admin_fail(struct dsm_path *path)
 {
 	path->admin_failed = true;
-	path_enter(path, DSM_PATH_ADMIN_FAILED, DSM_PATH_REASON_ADMIN, now_ms);
+	path_enter(path, DSM_PATH_ADMIN_FAILED, DSM_PATH_REASON_ADMIN);
 	path_timer_clear(path, PATH_TIMER_PROBE);
 	return 0;
 }
@@ -391,11 +387,11 @@ static uint32_t on_admin_reinstate(struct dsm_path *path, uint64_t now_ms)
 	if (path->state != DSM_PATH_ADMIN_FAILED && path->state != DSM_PATH_FAILED)
 		return 0;
 	if (!path->nexus_up) {
-		path_enter(path, DSM_PATH_DOWN, DSM_PATH_REASON_NEXUS_LOST, now_ms);
+		path_enter(path, DSM_PATH_DOWN, DSM_PATH_REASON_NEXUS_LOST);
 		return 0;
 	}
 	path->verified = false;
-	path_enter(path, DSM_PATH_PROBING, DSM_PATH_REASON_ADMIN, now_ms);
+	path_enter(path, DSM_PATH_PROBING, DSM_PATH_REASON_ADMIN);
 	return request_probe(path, now_ms);
 }
 
@@ -413,10 +409,10 @@ static uint32_t retry(struct dsm_path *path, uint64_t now_ms)
 		return DSM_PATH_DO_PG_REFRESH;
 	}
 	if (!path->verified) {
-		path_enter(path, DSM_PATH_PROBING, reason, now_ms);
+		path_enter(path, DSM_PATH_PROBING, reason);
 		return request_probe(path, now_ms);
 	}
-	path_enter(path, DSM_PATH_VERIFYING, reason, now_ms);
+	path_enter(path, DSM_PATH_VERIFYING, reason);
 	return 0;
 }
 
@@ -506,13 +502,13 @@ static uint32_t on_event(struct dsm_path *path, const struct dsm_path_event *eve
 	case DSM_PATH_CHECK_NOW:
 		return dsm_path_in_service(path) ? request_check(path) : 0;
 	case DSM_PATH_ADMIN_FAIL:
-		return on_admin_fail(path, event->now_ms);
+		return on_admin_fail(path);
 	case DSM_PATH_ADMIN_REINSTATE:
 		return on_admin_reinstate(path, event->now_ms);
 	case DSM_PATH_TICK:
 		return on_tick(path, event->now_ms);
 	case DSM_PATH_REMOVE:
-		return remove_path(path, DSM_PATH_REASON_SESSION_REMOVED, event->now_ms);
+		return remove_path(path, DSM_PATH_REASON_SESSION_REMOVED);
 	case DSM_PATH_OTHER_PATHS_CHANGED:
 		return on_other_paths_changed(path, event);
 	}

@@ -10,11 +10,8 @@ bool path_is_verdict(enum dsm_path_reason reason)
 	       reason == DSM_PATH_REASON_CHECK_FAILED || reason == DSM_PATH_REASON_TEST_FAILED;
 }
 
-void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason,
-		uint64_t now_ms)
+void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_reason reason)
 {
-	if (path->state != state)
-		path->since_ms = now_ms;
 	path->state = state;
 	path->reason = reason;
 	if (reason != DSM_PATH_REASON_PROBE_FAILED && reason != DSM_PATH_REASON_LUN_GONE)
@@ -32,7 +29,7 @@ void path_enter(struct dsm_path *path, enum dsm_path_state state, enum dsm_path_
 void path_enter_service(struct dsm_path *path, enum dsm_path_state state,
 			enum dsm_path_reason reason, uint64_t now_ms)
 {
-	path_enter(path, state, reason, now_ms);
+	path_enter(path, state, reason);
 	path->retry_ms = path->config->retry_first_ms;
 	/* Standby explains the last failure, so it does not count. A test read would be refused. */
 	if (state == DSM_PATH_STANDBY && path->needs_test) {
@@ -57,7 +54,7 @@ void path_fail(struct dsm_path *path, enum dsm_path_reason reason, uint64_t now_
 
 	if (dsm_path_in_service(path) && !expected)
 		path_flap_record(path, now_ms);
-	path_enter(path, DSM_PATH_FAILED, reason, now_ms);
+	path_enter(path, DSM_PATH_FAILED, reason);
 	path_timer_retry(path, now_ms);
 }
 
@@ -112,8 +109,8 @@ static void enable_path(struct dsm_path *path, uint64_t now_ms)
 		return;
 	if (path->needs_test)
 		path_enter(path, DSM_PATH_VERIFYING,
-			   path_is_verdict(path->reason) ? path->reason : DSM_PATH_REASON_IO_FAILED,
-			   now_ms);
+			   path_is_verdict(path->reason) ? path->reason
+							 : DSM_PATH_REASON_IO_FAILED);
 	else if (path_flap_exceeded(path, now_ms))
 		path_set_marginal(path, DSM_PATH_REASON_FLAPPING, now_ms);
 	else
@@ -137,11 +134,11 @@ void path_apply_alua_state(struct dsm_path *path, uint64_t now_ms)
 		break;
 	case DSM_ALUA_UNAVAILABLE:
 	case DSM_ALUA_OFFLINE:
-		path_enter(path, DSM_PATH_FAILED, DSM_PATH_REASON_GROUP_UNAVAILABLE, now_ms);
+		path_enter(path, DSM_PATH_FAILED, DSM_PATH_REASON_GROUP_UNAVAILABLE);
 		path_timer_retry(path, now_ms);
 		break;
 	case DSM_ALUA_TRANSITIONING:
-		path_enter(path, DSM_PATH_FAILED, DSM_PATH_REASON_GROUP_TRANSITION, now_ms);
+		path_enter(path, DSM_PATH_FAILED, DSM_PATH_REASON_GROUP_TRANSITION);
 		path_timer_set(path, PATH_TIMER_RETRY, now_ms + path->config->transition_poll_ms);
 		break;
 	}

@@ -76,7 +76,6 @@ struct dsm_path {
 	enum dsm_path_reason reason;
 	int error;                   /* positive errno of a failed probe, otherwise 0 */
 	const struct dsm_rule *rule; /* of the failed I/O or check, otherwise NULL */
-	uint64_t since_ms;           /* time of the last state change */
 	bool has_wake;
 	uint64_t wake_ms;  /* earliest timer; valid if has_wake */
 	uint32_t slack_ms; /* allowed delay, to batch it with other paths */
@@ -116,7 +115,7 @@ enum dsm_path_event_kind {
 	DSM_PATH_STUCK,         /* it completes nothing, although another path works */
 	DSM_PATH_DISK_DELETED,  /* its SCSI device is gone; the next probe creates a new one */
 	DSM_PATH_ALUA,          /* new RTPG data: ->port */
-	DSM_PATH_IDENTITY_HINT, /* reread the WWID; ->before_io stops I/O meanwhile */
+	DSM_PATH_IDENTITY_HINT, /* reread the WWID while I/O continues */
 	DSM_PATH_CHECK_NOW,     /* check the path now if it is in service */
 	DSM_PATH_ADMIN_FAIL,
 	DSM_PATH_ADMIN_REINSTATE,     /* also clears the marginal state */
@@ -135,7 +134,6 @@ struct dsm_path_event {
 	const struct dsm_rule *rule;
 	int error;        /* positive errno */
 	bool path_failed; /* IO_RESULT: the data plane has already failed the path */
-	bool before_io;
 	bool other_lun;   /* the check did not confirm the WWID of the path's LUN */
 	bool test_failed; /* the LUN is ready, and ->rule is the result of the transfer test */
 };
@@ -159,7 +157,7 @@ enum dsm_path_todo {
 };
 
 /** Initialize @path to state DOWN, reason NEW. @config must outlive @path. */
-void dsm_path_init(struct dsm_path *path, const struct dsm_path_config *config, uint64_t now_ms);
+void dsm_path_init(struct dsm_path *path, const struct dsm_path_config *config);
 
 /**
  * dsm_path_handle - process one event and return a mask of enum dsm_path_todo.

@@ -409,10 +409,7 @@ struct iscsi_session_counters {
 	uint64_t bytes_received; /* all bytes of the connection */
 	uint64_t bytes_sent;
 	uint64_t pings; /* sent by us */
-	uint64_t ping_responses;
 	uint64_t data_digest_errors;
-	uint64_t rejects;
-	uint64_t timeouts;  /* task timeouts */
 	uint64_t tmfs_sent; /* aborts and resets sent */
 };
 

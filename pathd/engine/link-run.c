@@ -101,7 +101,6 @@ __attribute__((noinline)) static void on_async(struct worker *worker, struct lin
 {
 	const struct plane_async notice = {
 		.event = (uint8_t)async->event,
-		.parameter1 = async->parameter1,
 		.parameter2 = async->parameter2,
 		.parameter3 = async->parameter3,
 	};

@@ -143,6 +143,5 @@ int session_rename(struct session *session, const char *name, struct fault *faul
 
 	session_close_nexus(session);
 	session->identity.initiator_name = kept;
-	session->nexus.initiator.name = kept;
 	return session_choose_isid(session, NULL, fault);
 }

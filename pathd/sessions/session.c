@@ -55,10 +55,9 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->nexus.from = session->identity.from;
 	session->nexus.peer = &session->link.peer;
 	session->nexus.address = &session->identity.address;
-	session->nexus.initiator.name = session->identity.initiator_name;
 	session->nexus.options = &session->options;
 	login_update_acknowledgement(session);
-	session->nexus.initiator.isid = &session->identity.login_isid;
+	session->nexus.isid = &session->identity.login_isid;
 	admission_request_init(&session->admission, &request->target->logins_running,
 			       session_on_admitted);
 	request->target->session_count++;

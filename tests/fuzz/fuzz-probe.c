@@ -85,7 +85,7 @@ static void check_path(const struct dsm_lun *first, const struct dsm_lun *second
 	struct dsm_path_event event = { .kind = DSM_PATH_NEXUS_UP, .nexus = 1, .now_ms = 1 };
 	uint32_t todo;
 
-	dsm_path_init(&path, &dsm_path_defaults, 0);
+	dsm_path_init(&path, &dsm_path_defaults);
 	dsm_path_handle(&path, &event);
 	event.kind = DSM_PATH_PROBE_DONE;
 	event.lun = first;

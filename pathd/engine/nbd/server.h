@@ -84,7 +84,6 @@ struct request {
 	uint64_t done_bytes; /* completed part of wire.length */
 	bool flushing;       /* the I/O is a flush, either requested or to emulate FUA */
 	bool cached;         /* part of the data was written without FUA */
-	enum nbd_error error;
 	uint32_t header_bytes;
 	uint32_t data_bytes; /* bytes of ->buffer to send after the header */
 	uint8_t header[NBD_REPLY_HEADER_MAX];

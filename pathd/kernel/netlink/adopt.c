@@ -314,7 +314,6 @@ int netlink_sessions_adopt(struct netlink_sessions *sessions,
 		return fault_set(fault, -EBUSY, "session %u is already adopted",
 				 config->session_id);
 	session = netlink_session_new(sessions, config->session_id);
-	session->names = *config->names;
 	session->timers = config->timers;
 	session->hold_s = found->details.hold_s;
 	session->transport = found->details.transport;

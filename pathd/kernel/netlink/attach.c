@@ -233,7 +233,6 @@ static void attach_first(struct netlink_sessions *all, const struct plane_sessio
 	struct netlink_session_job *job = job_new(all, session, on_created);
 
 	session->nexus = config->nexus;
-	session->names = *config->names;
 	session->timers = config->timers;
 	job->run = run_create;
 	job->cmd_sn = negotiated->numbers.cmd_sn;
@@ -265,7 +264,6 @@ static void attach_again(struct netlink_session *session, const struct plane_ses
 	session->loss.happened = false; /* that was the previous connection */
 	netlink_session_set_state(session, NETLINK_SESSION_STARTING);
 	session->nexus = config->nexus;
-	session->names = *config->names;
 	session->timers = config->timers;
 	job->run = run_start;
 	job->hold_s = session->hold_s;

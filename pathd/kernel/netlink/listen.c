@@ -52,7 +52,6 @@ static void on_async(struct netlink_session *session, const struct netlink_event
 		return;
 	async = (struct plane_async){
 		.event = (uint8_t)message.event,
-		.parameter1 = message.parameter1,
 		.parameter2 = message.parameter2,
 		.parameter3 = message.parameter3,
 	};

@@ -79,7 +79,6 @@ static void idle_session_pings_after_nop_interval(void **state)
 	assert_int_equal(peer->events[0].kind, ISCSI_EVENT_PONG);
 	assert_int_equal(peer_tick(peer, 15001), 0);
 	assert_int_equal(deadline(peer), 20001);
-	assert_int_equal(iscsi_session_counters(peer->session)->ping_responses, 1);
 	peer_free(peer);
 }
 
@@ -213,7 +212,6 @@ static void task_timeouts_fire_in_deadline_order(void **state)
 		assert_int_equal(peer->events[seen].kind, ISCSI_EVENT_TASK_TIMEOUT);
 		assert_int_equal((intptr_t)peer->events[seen].timeout.cookie, order[seen]);
 	}
-	assert_int_equal(iscsi_session_counters(peer->session)->timeouts, ARRAY_SIZE(order));
 	peer_free(peer);
 }
 

@@ -33,7 +33,7 @@ enum feed {
 	IO_TIMEOUT,
 	IO_KERNEL_FAIL, /* the kernel failed the path without details */
 	ALUA,           /* number: state */
-	HINT,           /* number: 1 to verify before any further I/O */
+	HINT,
 	ADMIN_FAIL,
 	ADMIN_REINSTATE,
 	OTHERS, /* number: other usable paths from now on */
@@ -123,7 +123,8 @@ static const struct row rows[] = {
 	{ "changed block size removes the path",
 	  1,
 	  { START,
-	    { 10, HINT, 1, DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING), Y(IDENTITY_CHECK) },
+	    { 10, IO_RESULT, SENSE(6, 0x3f, 5), DO(WITHDRAW) | DO(PROBE) | DO(LOG), S(PROBING),
+	      Y(IDENTITY_CHECK) },
 	    { 1, PROBE_DONE, LUN_4K, DO(END) | DO(LOG), S(REMOVED), Y(BLOCK_SIZE_CHANGED) } } },
 	{ "identity change notification disables the path until the WWID is verified",
 	  1,
@@ -316,7 +317,7 @@ static const struct row rows[] = {
 	    { 5, NEXUS_DOWN, 0, 0, S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, NEXUS_UP, 2, DO(PROBE), S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, PROBE_DONE, LUN, 0, S(ADMIN_FAILED), Y(ADMIN) },
-	    { 5, HINT, 1, 0, S(ADMIN_FAILED), Y(ADMIN) },
+	    { 5, HINT, 0, 0, S(ADMIN_FAILED), Y(ADMIN) },
 	    { 5, ADMIN_REINSTATE, 0, DO(PROBE), S(PROBING), Y(ADMIN) },
 	    { 5, PROBE_DONE, LUN, DO(ADMIT) | DO(LOG), S(USABLE), Y(NONE) } } },
 	{ "path reinstated while disconnected stays down",
@@ -549,7 +550,6 @@ static uint32_t feed(struct fixture *fixture, const struct step *step)
 		.error = step->number,
 		.path_failed = step->feed == IO_FAILED,
 		.test_failed = step->feed == TEST_FAILED,
-		.before_io = step->feed == HINT && step->number,
 		.other_lun = step->feed == CHECK_OTHER,
 	};
 
@@ -577,7 +577,7 @@ static void check_row(void **state)
 	const struct row *row = *state;
 	struct fixture fixture = { .now_ms = 100000, .others = row->others };
 
-	dsm_path_init(&fixture.path, &dsm_path_defaults, fixture.now_ms);
+	dsm_path_init(&fixture.path, &dsm_path_defaults);
 	for (size_t i = 0; !is_last(&row->steps[i], i); i++) {
 		const struct step *step = &row->steps[i];
 		const bool served = dsm_path_in_service(&fixture.path);
@@ -608,7 +608,7 @@ static void high_error_rate_makes_path_marginal(void **state)
 	struct fixture fixture = { .now_ms = 5, .others = 1 };
 	struct fixture slow;
 
-	dsm_path_init(&fixture.path, &dsm_path_defaults, fixture.now_ms);
+	dsm_path_init(&fixture.path, &dsm_path_defaults);
 	for (size_t i = 0; i < ARRAY_SIZE(start); i++)
 		feed(&fixture, &start[i]);
 	slow = fixture;
@@ -632,7 +632,7 @@ static void standby_without_capacity_keeps_known_capacity(void **state)
 	const struct step silent = { 5, PROBE_DONE, LUN_STANDBY_NO_SIZE, 0, 0, 0 };
 	struct fixture fixture = { .now_ms = 5, .others = 1 };
 
-	dsm_path_init(&fixture.path, &dsm_path_defaults, fixture.now_ms);
+	dsm_path_init(&fixture.path, &dsm_path_defaults);
 	for (size_t i = 0; i < ARRAY_SIZE(start); i++)
 		feed(&fixture, &start[i]);
 	assert_int_equal(feed(&fixture, &hint), DO(PROBE));
@@ -651,7 +651,7 @@ static void only_working_path_has_timer_slack(void **state)
 	const struct step bad = { 2, CHECK, SENSE(4, 0x44, 0), 0, 0, 0 };
 	struct fixture fixture = { .now_ms = 5, .others = 1 };
 
-	dsm_path_init(&fixture.path, &dsm_path_defaults, fixture.now_ms);
+	dsm_path_init(&fixture.path, &dsm_path_defaults);
 	for (size_t i = 0; i < ARRAY_SIZE(start); i++)
 		feed(&fixture, &start[i]);
 	assert_in_range(fixture.path.slack_ms, 100, 1000);
@@ -673,7 +673,7 @@ static void config_change_reschedules_checks(void **state)
 
 	config.verify = false;
 	config.retry_first_ms = 4000;
-	dsm_path_init(&fixture.path, &config, fixture.now_ms);
+	dsm_path_init(&fixture.path, &config);
 	for (size_t i = 0; i < ARRAY_SIZE(start); i++)
 		feed(&fixture, &start[i]);
 	assert_false(fixture.path.has_wake);
@@ -715,7 +715,7 @@ static void last_path_repeats_its_failed_test_without_periodic_checks(void **sta
 	struct fixture fixture = { .now_ms = 5 };
 
 	config.verify = false;
-	dsm_path_init(&fixture.path, &config, fixture.now_ms);
+	dsm_path_init(&fixture.path, &config);
 	for (size_t i = 0; i < ARRAY_SIZE(steps); i++)
 		feed(&fixture, &steps[i]);
 	assert_int_equal(fixture.path.state, S(MARGINAL));

@@ -422,7 +422,6 @@ static void loss_of_one_key_blocks_all_cluster_disks(void **state)
 	assert_fails_io(0, "fenced");
 	assert_fails_io(1, "fenced");
 	assert_int_equal(paths_of(2), 4);
-	assert_int_equal(status_of(fixture).maps_fenced, 2);
 	assert_int_equal(count_events_of(fixture, EVENT_NODE_FENCED), 1);
 	assert_only_problem("fenced", "reboot this node, then run `pathctl pr unfence`");
 	assert_string_equal(problem_field(fixture, 0, "io"), "fails");
