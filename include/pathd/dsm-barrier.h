@@ -61,7 +61,7 @@ void dsm_barrier_init(struct dsm_barrier *barrier, uint32_t block_bytes,
  *
  * Returns DSM_PROBE_SEND, _SLEEP, _IDLE, DSM_PROBE_DONE once the drain is confirmed, or the
  * negative errno in @fault if this port cannot read (reserved, standby, …). The caller must then
- * try another port or wait for a timeout.
+ * try another port or wait for a timeout. -EOPNOTSUPP means DSM_BARRIER_NONE, so no port can.
  */
 int dsm_barrier_handle(struct dsm_barrier *barrier, const struct dsm_probe_event *event,
 		       struct fault *fault);

@@ -252,8 +252,8 @@ bool write_drain_can_confirm(const struct session *session);
 /** Returns plane_session_config.barrier_timeout_ms for the login that has just succeeded. */
 uint32_t write_drain_barrier_timeout_ms(const struct session *session);
 /**
- * Returns true if the session's own portal has accepted a login for the drain, and only the minimum
- * wait remains. session_on_drain_attempt() is called at its end.
+ * Returns true if the session's own portal has accepted a login for the drain, and another login
+ * cannot shorten the wait. session_on_drain_attempt() is called at the end of the wait.
  */
 bool write_drain_needs_no_login(const struct session *session);
 /** Returns true if the session is down only for its drain, and its portal was never silent. */

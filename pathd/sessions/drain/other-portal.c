@@ -15,6 +15,7 @@
  */
 #include "write-drain.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -151,6 +152,7 @@ static void on_lun_done(void *owner, uint64_t lun, const struct fault *fault)
 
 	write_drain_barrier_event(drain, entry,
 				  fault ? DSM_DRAIN_BARRIER_STOPPED : DSM_DRAIN_BARRIER_DONE);
+	entry->no_barrier = fault && fault->code == -EOPNOTSUPP;
 	if (fault)
 		log_line(LOG_LEVEL_INFO,
 			 "session %u: cannot confirm through %s that unacknowledged writes "

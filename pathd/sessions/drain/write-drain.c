@@ -300,7 +300,15 @@ bool write_drain_needs_no_login(const struct session *session)
 {
 	const struct write_drain *drain = session->drain;
 
-	return drain && drain->logged_in && !write_drain_needs_barrier(drain);
+	if (!drain || !drain->logged_in || !drain->luns_listed)
+		return false;
+	for (size_t i = 0; i < drain->count; i++) {
+		const struct write_drain_lun *entry = &drain->luns[i];
+
+		if (dsm_drain_lun_needs_barrier(&entry->machine) && !entry->no_barrier)
+			return false;
+	}
+	return true;
 }
 
 bool write_drain_follows_reset(const struct session *session)

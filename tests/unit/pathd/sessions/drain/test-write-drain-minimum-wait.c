@@ -116,8 +116,7 @@ static void check_row_in(struct fixture *fixture, const struct row *row)
 
 	fixture->portals[0].behavior = FIXTURE_PORTAL_ACCEPTS;
 	fixture_run(fixture, row->is_last_path ? one_session_is_left : has_four_up);
-	if (!times_out)
-		assert_in_range(fixture->portals[0].logins, 1, 2);
+	assert_in_range(fixture->portals[0].logins, 1, 2);
 	fixture_free(fixture);
 }
 
