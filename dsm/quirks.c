@@ -56,9 +56,14 @@ static const struct dsm_quirks families[] = {
 	/*
 	 * SCST 3.10 holds the commands of a new session until those of the session that it replaces
 	 * have finished. If the new session is closed too, the next one does not wait.
+	 * PREEMPT AND ABORT holds a lock that each login needs, and can then wait for that login.
 	 */
-	{ .name = "scst", .vendor_prefix = "SCST_", .flags = QUIRK(DRAINS_ONCE) },
-	{ .name = "scst", .vendor = "TrueNAS", .flags = QUIRK(DRAINS_ONCE) },
+	{ .name = "scst",
+	  .vendor_prefix = "SCST_",
+	  .flags = QUIRK(DRAINS_ONCE) | QUIRK(PREEMPT_CAN_HANG) },
+	{ .name = "scst",
+	  .vendor = "TrueNAS",
+	  .flags = QUIRK(DRAINS_ONCE) | QUIRK(PREEMPT_CAN_HANG) },
 	/*
 	 * SPDK 25.09 ignores task attributes, and a new login does not wait for old commands. It
 	 * identifies a registrant by a memory address, which a later session of any host can reuse.

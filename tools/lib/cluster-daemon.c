@@ -56,6 +56,7 @@ static void read_map(struct json_object *in, struct cluster_map *out)
 	out->type = (enum scsi_pr_type)number_of(settings, "type");
 	out->wants_aptpl = flag_of(settings, "aptpl");
 	out->checks_at_execution = flag_of(settings, "checks_at_execution");
+	out->preempt_can_hang = flag_of(settings, "preempt_can_hang");
 	out->confuses_keys = flag_of(settings, "confuses_keys");
 	for (size_t i = 0; i < MIN_OF(length_of(in, "paths"), ARRAY_SIZE(out->sessions)); i++) {
 		struct json_object *path = element_of(in, "paths", i);

@@ -32,6 +32,7 @@ struct cluster_map {
 	enum scsi_pr_type type; /* the reservation type to use; NONE: the best one that the LUN has */
 	bool wants_aptpl;
 	bool checks_at_execution; /* DSM_QUIRK_CHECKS_AT_EXECUTION */
+	bool preempt_can_hang;    /* DSM_QUIRK_PREEMPT_CAN_HANG */
 	bool confuses_keys;       /* DSM_QUIRK_INHERITS_KEYS or DSM_QUIRK_SHIFTS_KEYS */
 	size_t session_count;
 	uint32_t sessions[DSM_CALLER_PATHS_MAX]; /* of the paths that can send a command */

@@ -16,6 +16,7 @@
 
 #define SETTLE_MS \
 	100 /* estimate: writes that LIO has queued with a flush finish this soon after it */
+#define RECONNECT_MS 500 /* estimate: sessions that reconnect together have logged in by then */
 
 static uint16_t victim_of(const struct lun *lun)
 {
@@ -51,6 +52,20 @@ static int check_victim_is_absent(struct lun *lun)
 }
 
 /* ---- second pass: remove the key, and end the commands that the LUN has accepted with it ---- */
+
+/*
+ * After an outage, the first pass completes as soon as one path is back, which is just when the
+ * other sessions of all nodes log in. SCST 3.10 deadlocks if a login meets a PREEMPT AND ABORT.
+ */
+static void wait_for_reconnects(const struct operation *operation)
+{
+	bool can_hang = false;
+
+	for_each_lun(lun, operation)
+		can_hang |= lun->is_selected && lun->map.preempt_can_hang;
+	if (can_hang)
+		cluster_sleep(RECONNECT_MS);
+}
 
 /* After a conflict, the fence continues only if the victim's key is the one that was missing. */
 static int preempt(struct lun *lun, enum scsi_pr_out action)
@@ -143,8 +158,10 @@ int cluster_fence(const struct cluster_call *call, uint16_t node, struct fault *
 	if (operation.victim_key == operation.own_key)
 		return fault_set(fault, -EINVAL, "a node cannot fence itself");
 	if (operation_run(&operation, check_can_fence) < 0 ||
-	    operation_run_on_other_maps(&operation, check_victim_is_absent) < 0 ||
-	    operation_run(&operation, remove_victim) < 0 ||
+	    operation_run_on_other_maps(&operation, check_victim_is_absent) < 0)
+		return fault->code;
+	wait_for_reconnects(&operation);
+	if (operation_run(&operation, remove_victim) < 0 ||
 	    operation_run(&operation, verify_fence) < 0)
 		return fault->code;
 	cluster_sleep(SETTLE_MS);
