@@ -246,7 +246,8 @@ expect_line "a path failure in the other map is reported during the load" ' path
 send_line "fail $a"
 check "a path of the other map can be failed during the load" wait_until 2 states_are second "F F"
 check "the table load is still blocked" test ! -s "$work/read"
-check "the table load completes" wait_until 15 states_are disk "F A A"
+check "the table load completes without the failed path" wait_until 15 states_are disk "A A"
+equals "the table no longer has that path" "$(dmsetup table disk | grep -cw "$a")" 0
 echo 0 >/sys/bus/pseudo/drivers/scsi_debug/delay
 send_line "remove 1"
 send_line "remove 2"
