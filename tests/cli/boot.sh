@@ -139,6 +139,11 @@ put proc/cmdline "pathd.login=me:0x000102030405060708090a0b0c0d0e0f@192.0.2.1,$t
 check "prepare succeeds with valid parameters" "$boot" prepare "$work/image"
 equals "the image's udev rules list the known LUNs" "$(grep -oE '(naa|eui)\.[^"]*' "$work/image/etc/udev/rules.d/58-pathd-known.rules" | xargs)" \
 	"naa.5000c50000000001 eui.0010a5b6c7d8e9f0"
+mv "$work/root/etc/iscsi" "$work"
+refused "prepare rejects logins if the initiator name is unknown" "start pathd" 1 "$boot" prepare "$work/nameless"
+put proc/cmdline pathd.initiator=iqn.2026-01.org.example:given
+check "prepare accepts a name from the boot parameters" "$boot" prepare "$work/nameless"
+mv "$work/iscsi" "$work/root/etc"
 cp "$work/image/etc/pathd/boot-initiator" "$work/root/etc/pathd/"
 logs_in "a secret in /etc/pathd/boot may contain spaces" "" "192.0.2.1 $target me a b - - ;"
 equals "initiator name precedence: pathd.initiator=, iBFT, host" "$(plan initiator "")$(plan initiator pathd.ibft)$(plan initiator "pathd.ibft pathd.initiator=x")" \
