@@ -194,6 +194,12 @@ fi
 %postun cluster
 %systemd_postun pathd-pr-helper.socket
 
+%post compat
+# A multipathd of the previous version may call methods that pathd no longer has. Mounts that require it must stay.
+if readlink "/proc/$(systemctl show -P MainPID multipathd.service 2>/dev/null)/exe" | grep -q /pathd-compat/; then
+    systemctl --job-mode=ignore-dependencies try-restart multipathd.service || :
+fi
+
 %files
 %license LICENSE
 %dir %{_datadir}/pathd
