@@ -151,7 +151,7 @@ changeover import 2>/dev/null
 equals "the rollback of a first import leaves no file" "$(imported_files)" ""
 begin no-maps
 echo earlier | tee "$work/etc/pathd/conf.d/00-import.conf" >"$work/etc/pathd/import/a.secret"
-changeover prepare
+check "the files of an earlier import are saved, in any working directory" changeover prepare
 plan_logins
 echo later | tee "$work/etc/pathd/import/a.secret" >"$work/etc/pathd/import/b.secret"
 changeover import 2>/dev/null
