@@ -3,7 +3,8 @@
 # serves its disks. Its two interfaces reach the loopback interface of the test's private network namespace
 # as 10.0.1.2 and 10.0.2.2.
 #   . "$(dirname "$0")/lib.sh" RELEASE-BUILD
-#   install_debian PACKAGE…      installs Debian in $root, with the given packages for building the initramfs
+#   install_debian PACKAGE…      installs Debian in $root, with the given packages for building the initramfs,
+#                                and pathd's packages from $packages
 #   leave_network                runs the script again in a namespace that has only loopback
 #   make_initramfs               builds an initramfs from the current $root
 #   make_root FILE               copies $root to the first partition of this image, with UUID $root_uuid
@@ -20,6 +21,7 @@ source=$(cd "$boot_lib/../.." && pwd)
 . "$source/tests/lib/guest-commands.sh"
 build=$(dirname "$scenario_build")
 linux=$build/linux${KERNEL_SUITE:+-$KERNEL_SUITE}
+packages=$build/package
 boot_arguments=("$0" "$@")
 root=${PATHD_BOOT_DEBIAN:-$work/root}
 root_uuid=0b007000-0000-4000-8000-000000000001
@@ -49,7 +51,7 @@ install_debian() { # PACKAGE…
 	check "the test kernel is available" "$source/tests/kernel/linux" "$linux" &&
 		check "the packages and a minimal Debian system are built" bash "$source/tests/package/build" "$build/package" || exit
 	mkdir "$root" && tar x -C "$root" -f "$build/package/debian.tar" || exit 1
-	cp "$build"/package/pathd{,-initramfs}_*.deb "$root/tmp"
+	cp "$packages"/pathd{,-initramfs}_*.deb "$root/tmp"
 	copy_download_settings "$root"
 	echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/quick"
 	check "apt installs the packages" in_debian "$root" sh -c \

@@ -62,16 +62,16 @@ build_fuzz() {
 	CC=clang configure fuzz -Doptimization=1 -Dfuzzers=true -Dunit-tests=false "${sanitizers[@]}" && compile fuzz
 }
 
-# The daemon, pathctl and fence_pathd of the commits from which the upgrade is tested. It needs the Git history.
+# The programs and the Debian packages of the commits from which the upgrade is tested. It needs the Git history.
 build_previous() {
-	local repository=$source source commit
-	for commit in $(grep -oP 'upgrade[-a-z]*\.sh \K\w+' "$repository/tests/schedule" | sort -u); do
-		source=$build/previous/$commit-source
-		if [ ! -f "$source/meson.build" ]; then
-			mkdir -p "$source" && git -C "$repository" archive "$commit" | tar -x -C "$source" || return
-		fi
-		configure "previous/$commit" -Doptimization=0 -Dtests=false &&
-			compile "previous/$commit" pathd/pathd tools/pathctl tools/fence_pathd || return
+	local commit directory
+	for commit in $(grep -oP 'upgrade[-a-z]*\.sh \K[0-9a-f]{8}' "$source/tests/schedule" | sort -u); do
+		directory=$build/previous/$commit
+		! compgen -G "$directory/pathd_*.deb" || continue
+		rm -rf "$directory" && mkdir -p "$directory-source" &&
+			git -C "$source" archive "$commit" | tar -x -C "$directory-source" &&
+			(cd "$directory-source" && DEB_BUILD_OPTIONS='noopt noautodbgsym' dpkg-buildpackage -b -us -uc) &&
+			mv "$directory-source"/obj-* "$directory" && mv "$build"/previous/*.deb "$directory" || return
 	done
 }
 

@@ -54,3 +54,17 @@ next_version() {
 	done >/dev/null
 	rm -rf "$unpacked"
 }
+
+# The procedures of CHANGELOG.md and docs/howto/install.md, for a guest that has packages in /root/old and /root/new.
+upgrade_packages() {
+	pathd --check-config && systemctl restart pathd && mkdir -p /root/saved &&
+		cp -a /var/lib/pathd/pathd.db.copy /etc/pathd /root/saved && dpkg -i /root/new/*.deb &&
+		pathd --check-config && runs_package new
+}
+downgrade_packages() { # the initramfs gets the initiator name from the daemon, so that must still respond
+	dpkg -i /root/old/*.deb && pathctl node show && systemctl stop pathd && cp -a /root/saved/pathd /etc &&
+		cp -a /root/saved/pathd.db.copy /var/lib/pathd && pathd --restore-state && systemctl start pathd && runs_package old
+}
+runs_package() { # old|new
+	[ "$("/proc/$(systemctl show -P MainPID pathd)/exe" --version)" = "pathd $(dpkg-deb -f /root/"$1"/pathd_*.deb Version)" ]
+}

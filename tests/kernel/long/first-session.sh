@@ -3,6 +3,7 @@
 # Follows a new user: runs the commands from README.md on a minimal Debian under systemd, against a target
 # with two portals and CHAP. Then tests a reboot, a path failure, an upgrade and the final cleanup. Two more
 # boots test the migration from open-iscsi and multipath-tools and back; see first-session/migration.sh.
+# With the argument "upgrade COMMIT", it runs the two boots of first-session/upgrade.sh instead.
 # The script runs three times: on the host, to assemble the Debian system; as the guest's process 1, to
 # create the target and network and switch to that system; and as a service in that system.
 # DEBIAN_SUITE selects another Debian release. Set PATHD_TEST_BUILD to give it separate packages.
@@ -13,9 +14,10 @@ source=$(cd "$here/../../.." && pwd)
 
 # ---- on the host ----
 
-if [ -z "${1:-}" ]; then
+if [ "${1:-}" != init ] && [ "${1:-}" != run ]; then
 	build=${PATHD_TEST_BUILD:-$source/build-test}
-	work=$build/first-session
+	work=$build/first-session${1:+-$1}
+	boots=(first second third fourth)
 	rm -rf "$work"
 	mkdir -p "$work"/root || exit 1
 	share=$(mktemp -d /dev/shm/pathd-first-session.XXXXXX) || exit 1 # tmpfs, because a busy disk stalls the guest
@@ -24,7 +26,7 @@ if [ -z "${1:-}" ]; then
 	. "$source/tests/lib/checks.sh"
 	check "the packages and a minimal Debian system are built" bash "$source/tests/package/build" "$build/package" || exit
 	tar x -C "$work/root" -f "$build/package/debian.tar" || exit 1
-	cp "$build"/package/pathd_*.deb "$work/root/root"
+	cp "$build"/package/pathd{,-cluster}_*.deb "$work/root/root"
 	directory_of() { sed -nE "s,^(.* \.)?(/.*)/$1$,\2,p"; } # FILE: prints its directory from the file list on standard input
 	equals "systemd units are installed in the directory that this Debian release uses" "$(dpkg -c "$build"/package/pathd_*.deb | directory_of pathd.service)" \
 		"$(directory_of rescue.service <"$work/root/var/lib/dpkg/info/systemd.list")"
@@ -33,15 +35,21 @@ if [ -z "${1:-}" ]; then
 	copy_download_settings "$work/root"
 	# The guest cannot reach a mirror.
 	check "apt downloads the package's dependencies" in_debian "$work/root" sh -c \
-		'apt-get update -q && apt-get install -q -y --download-only /root/pathd_*.deb &&
+		'apt-get update -q && apt-get install -q -y --download-only /root/pathd*_*.deb &&
 		apt-get install -q -y --download-only --no-install-recommends open-iscsi multipath-tools lvm2' || exit
 	next_version "$work/root/root" 9.9 "$build"/package/pathd_*.deb || exit 1
 	next_version "$work/root/root" 9.9 "$build"/package/pathd-compat_*.deb || exit 1
+	if [ "${1:-}" = upgrade ]; then
+		boots=(first second)
+		mkdir "$work"/root/root/{old,new}
+		cp "$build/previous/$2"/pathd{,-cluster,-compat}_*.deb "$work/root/root/old" &&
+			cp "$build"/package/pathd{,-cluster,-compat}_*.deb "$work/root/root/new" || exit 1
+	fi
 	truncate -s 64M "$share"/{vol0,lvm,plain,platform}.img
 	truncate -s 1G "$share/top.img" # holds the guest's changes across its reboot
 	mkfs.ext4 -q -E lazy_itable_init=1,lazy_journal_init=1 "$share/top.img" || exit 1
-	for boot in first second third fourth; do
-		"$here/../boot" --keep --init --name "$boot-session" --mem 1024 --limit 900 --share "$share" \
+	for boot in "${boots[@]}"; do
+		"$here/../boot" --keep --init --name "$boot-session" --mem 1024 --share "$share" \
 			"$0" init "$work/root" || exit
 	done
 	exit
@@ -235,12 +243,16 @@ second_session() {
 
 # shellcheck source=tests/kernel/long/first-session/migration.sh
 . "$here/first-session/migration.sh"
+# shellcheck source=tests/kernel/long/first-session/upgrade.sh
+. "$here/first-session/upgrade.sh"
 echo >>/root/boots
-case $(wc -l </root/boots) in
+case $([ ! -d /root/old ] || echo upgrade-)$(wc -l </root/boots) in
 1) first_session ;;
 2) second_session && set_up_original_tools && import_under_io ;;
 3) revert_and_purge ;;
 4) purge_without_revert ;;
+upgrade-1) migrate_with_old_version && upgrade_and_downgrade ;;
+upgrade-2) revert_old_import && upgrade_alongside_iscsid ;;
 esac
 journalctl -b --no-pager >/out/journal
 dmesg >/out/dmesg

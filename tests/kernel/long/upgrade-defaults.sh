@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Upgrades a host with default settings, three maps and a plain disk from the previous release (build_previous in
-# tests/lib/build.sh), under I/O. Then downgrades it, and upgrades it again while a portal is down.
+# Upgrades a host with default settings, three maps with mutual CHAP and a plain disk from the previous release
+# (build_previous in tests/lib/build.sh), under I/O. Then downgrades it, and upgrades it again while a portal is down.
 # Usage: upgrade-defaults.sh COMMIT
 . "$(dirname "$0")/../lib.sh" "$@"
 
@@ -62,6 +62,7 @@ load_modules ext4
 for disk in one:64 two:8 three:8 face:16; do lio_disk "${disk%:*}" "${disk#*:}"; done
 lio_target "$iqn-plain" 1 face
 lio_target "$iqn" 2 one two three
+for k in 1 2; do lio_chap $k host host-secret-12 array array-secret-12; done
 
 # ---- the old version ----
 
@@ -71,7 +72,10 @@ cat "$old-source/packaging/pathd.conf" - >"$work/pathd.conf" <<-CONF
 use = no
 CONF
 start_pathd
-check "the old version logs in" log_in 2 --persistent
+for side in host array; do install -m 600 <(echo $side-secret-12) "$work/$side.secret"; done
+check "the old version logs in" log_in 2 --persistent --user host --secret-file "$work/host.secret" \
+	--target-user array --target-secret-file "$work/array.secret"
+rm "$work"/*.secret
 check "it creates three maps" wait_until 6 has_paths 2 || exit
 check "it logs in to the target of the plain disk" ctl login "$iqn-plain" --persistent
 find_plain() { plain=/dev/$(ctl path list --json | jq -r '.paths[] | select(.map == "") | .device') && [ -b "$plain" ]; }
@@ -136,14 +140,18 @@ equals "the settings are still the same" "$(settings)" "$settings_before"
 
 fault refuse on 1
 check "the old version reports the outage" wait_until 6 eval 'has_paths 1 && has_incidents "[true,false]"'
+fault refuse off 1
+check "the old version logs in with the restored secrets" wait_until 6 eval 'has_paths 2 && has_incidents "[true,true]"'
+fault refuse on 1
+check "it reports another outage" wait_until 6 eval 'has_paths 1 && has_incidents "[true,true,false]"'
 incidents_before=$(incidents)
 switch_to "$new"
 check "I/O completes on the other path" io_completes
 check "the new version reports the outage" wait_until 6 eval '! ctl status --check'
 fault refuse off 1
-check "the paths return" wait_until 6 has_paths 2
+check "the new version logs in with the old secrets" wait_until 6 has_paths 2
 check "the status is ok" is_healthy
-check "the incident ends" wait_until 6 has_incidents '[true,true]'
+check "the incident ends" wait_until 6 has_incidents '[true,true,true]'
 equals "it is the one that the old version has opened" "$(incidents)" "${incidents_before/false/true}"
 equals "the maps, sessions and disks are still the same" "$(kernel_state)" "$kernel_before"
 equals "the settings have survived all steps" "$(settings)" "$settings_before"

@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Upgrades a cluster with an arbiter from an earlier commit (build_previous in tests/lib/build.sh), on LIO with
 # explicit ACLs. Nodes a and e are members. Node b was fenced and has rebooted, node c was fenced and must
-# reboot, and node d is fenced while it has no daemon. The upgrade sets `aptpl = yes`.
+# reboot, and node d is fenced while it has no daemon. The upgrade sets `aptpl = yes`. Nodes a and e are
+# finally downgraded.
 # With an option, LIO has no ACLs, the upgrade sets `aptpl = no`, and the only nodes are e and a, which uses the
 # kernel data plane. Node a is fenced under writes, before its old daemon stops (--fenced) or after that (--stopped).
 # Usage: upgrade-nodes.sh COMMIT [--fenced|--stopped]
@@ -138,6 +139,14 @@ returns() { # NODE
 	check "node $1 can write" at "$1" wait_until 3 write_to one
 	check "the watchdog accepts node $1" at "$1" watchdog
 }
+state_directory() { if [ "$pathd_run" = /run/pathd ]; then echo "$pathd_state"; else echo "$work/state"; fi; }
+# These two follow docs/howto/install.md, for a daemon that is stopped.
+save_state() { mkdir "$work/saved" && cp "$work/pathd.conf" "$(state_directory)/pathd.db.copy" "$work/saved"; }
+restore_state() {
+	cp "$work/saved/pathd.conf" "$work" && cp "$work/saved/pathd.db.copy" "$(state_directory)" &&
+		"$old/pathd/pathd" --config "$work/pathd.conf" --run-dir "$pathd_run" --state-dir "$(state_directory)" --restore-state
+}
+delete_removed_options() { sed -i -E '/^(use|arbiter|abort) =/d' "$work/pathd.conf" && ctl reload; }
 # Writes changing data until the file $work/stop exists, whatever the result.
 keep_writing() {
 	until [ -e "$work/stop" ]; do
@@ -242,9 +251,14 @@ exits "it reboots an old node that is fenced" 3 from "$new" on c watchdog
 kernel_before=$(kernel_state) ports_before=$(registered_ports)
 end_pathd
 refused "the package also requires a value while the daemon is stopped" 'aptpl = no' 1 preinst /dev/null
+save_state
 scenario_build=$new
 start_pathd
-restart_node e
+check "node a is joined alongside an old member" all_are a joined
+check "the old member can still write" from "$old" on e write_to one
+end_node e
+on e save_state
+resume_node e
 for node in a e; do
 	check "node $node is still joined" all_are $node joined
 	check "monitor succeeds on node $node" at $node agent monitor
@@ -292,6 +306,34 @@ check "node d is unfenced with --without-reboot" on d pr unfence --without-reboo
 restart_node d
 check "node d stays joined after a restart of the daemon" all_are d joined
 equals "all nodes have keys" "$(all_keys)" "1 2 3 4 5, 1 2 3 4 5"
-for node in a b c d e; do check "monitor succeeds on node $node" at $node agent monitor; done
+for node in a b c d e; do
+	check "node $node reloads without the removed options" at $node delete_removed_options
+	check "pr verify succeeds on node $node" at $node pr verify --all
+	check "monitor succeeds on node $node" at $node agent monitor
+done
 stop_traffic "node a has had no I/O error"
+
+# ---- the downgrade of a member, and of a node that was fenced after its state was saved ----
+
+check "the new version fences node e" agent off e
+check "node e notices that fence" all_are e fenced
 for node in b c d e; do end_node $node; done
+end_pathd
+scenario_build=$old
+for node in a e; do check "the old version restores the state of node $node" at $node restore_state; done
+start_pathd
+resume_node e
+for node in a e; do
+	check "node $node is fenced after the downgrade" all_are $node fenced
+	cannot_write "node $node cannot write after the downgrade" $node one
+done
+equals "the downgrade has changed no key" "$(all_keys)" "1 2 3 4, 1 2 3 4"
+for node in a e; do
+	reboot_node $node
+	check "node $node finds its LUNs after a reboot" all_are $node unregistered
+	returns $node
+	check "node $node is joined under the old version" all_are $node joined
+done
+check "the old version fences node e again" agent off e
+cannot_write "that fence takes effect" e one
+end_node e
