@@ -137,6 +137,19 @@ static bool in_transition(const struct dsm_barrier *barrier,
 	       now_ms < barrier->series.start_ms + DSM_TRANSITION_MS;
 }
 
+/* A port that denies the barrier would do so again. One that is busy or in transition may not. */
+static int fail(const struct dsm_barrier *barrier, struct probe_command_result result,
+		const struct dsm_outcome *outcome, struct fault *fault)
+{
+	const bool is_transitioning = result.result == PROBE_STATUS_INACTIVE &&
+				      result.state == DSM_ALUA_TRANSITIONING;
+	const bool is_denied = result.result != PROBE_STATUS_FATAL && !is_transitioning;
+
+	if (is_denied || result.error == -ENODEV)
+		result.error = -EOPNOTSUPP;
+	return probe_fault(&result, outcome, step_names[barrier->step], fault);
+}
+
 static int on_result(struct dsm_barrier *barrier, const struct dsm_probe_event *event,
 		     struct fault *fault)
 {
@@ -159,7 +172,7 @@ static int on_result(struct dsm_barrier *barrier, const struct dsm_probe_event *
 		return series_sleep(&barrier->series, event->now_ms + TRANSITION_POLL_MS);
 	if (event->outcome.transport != DSM_TRANSPORT_DELIVERED || result.error == -ENODEV ||
 	    barrier->step == SYNCHRONIZE)
-		return probe_fault(&result, &event->outcome, step_names[barrier->step], fault);
+		return fail(barrier, result, &event->outcome, fault);
 	if (prepares)
 		return prepare(barrier, event, fault);
 	/* An old LUN may support only READ (10). If reads are denied, a flush may be allowed. */

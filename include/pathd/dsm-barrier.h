@@ -60,8 +60,9 @@ void dsm_barrier_init(struct dsm_barrier *barrier, uint32_t block_bytes,
  * @fault: written only on failure; explains why this path cannot confirm the drain
  *
  * Returns DSM_PROBE_SEND, _SLEEP, _IDLE, DSM_PROBE_DONE once the drain is confirmed, or the
- * negative errno in @fault if this port cannot read (reserved, standby, …). The caller must then
- * try another port or wait for a timeout. -EOPNOTSUPP means DSM_BARRIER_NONE, so no port can.
+ * negative errno in @fault. After -EOPNOTSUPP, a new attempt on this port is useless: the method is
+ * DSM_BARRIER_NONE, or the port denies the commands (reserved, standby, no such LUN, …). The caller
+ * must then try another port or wait for a timeout.
  */
 int dsm_barrier_handle(struct dsm_barrier *barrier, const struct dsm_probe_event *event,
 		       struct fault *fault);

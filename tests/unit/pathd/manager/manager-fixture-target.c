@@ -248,7 +248,8 @@ static void on_ping(struct fixture_connection *connection)
 static void on_command(struct fixture_connection *connection)
 {
 	const uint8_t *request = connection->bytes;
-	const uint32_t expected = get_be32(request + 20);
+	const uint8_t status = connection->portal->status;
+	const uint32_t expected = status == SCSI_GOOD ? get_be32(request + 20) : 0;
 	const bool ordered = (request[1] & 0x07) == 2;
 	uint8_t bhs[BHS_BYTES] = { 0x25, 0x81 }; /* final Data-In with status */
 	static const char zeroes[4096];
@@ -259,6 +260,7 @@ static void on_command(struct fixture_connection *connection)
 	if (expected == 0) { /* SCSI Response without data */
 		bhs[0] = 0x21;
 		bhs[1] = 0x80;
+		bhs[3] = status;
 	}
 	memcpy(bhs + 16, request + 16, 4);
 	put_be32(bhs + 20, expected == 0 ? 0 : 0xffffffff);

@@ -45,6 +45,7 @@ struct fixture_portal {
 	uint16_t tag;         /* portal group tag, reported at login */
 	unsigned int gateway; /* portals with the same number and tag share their sessions */
 	enum fixture_portal_behavior behavior;
+	uint8_t status;       /* of every SCSI command on the manager's own connections */
 	bool closes_sessions; /* directly after the login */
 	unsigned int refusals;
 	const char *listed_as;      /* in SendTargets; NULL: its own address; "": omitted */

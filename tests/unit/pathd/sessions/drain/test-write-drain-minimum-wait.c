@@ -126,6 +126,32 @@ static void check_row(void **state)
 	check_row_in(fixture_new_kernel(NULL), *state);
 }
 
+static void check_denied_barrier(bool is_last_path)
+{
+	struct fixture *fixture = fixture_new_kernel(NULL);
+	uint64_t lost_us;
+
+	fixture_log_in(fixture, NULL);
+	if (is_last_path)
+		fail_other_sessions(fixture);
+	fixture->no_unacked_writes = false;
+	fixture->portals[0].status = SCSI_RESERVATION_CONFLICT;
+	fixture->portals[0].logins = 0;
+	lost_us = now_us(fixture);
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, can_resend);
+	assert_elapsed_ms(fixture, lost_us, 5000);
+	fixture_run(fixture, is_last_path ? one_session_is_left : has_four_up);
+	assert_int_equal(fixture->portals[0].logins, 2); /* for the barrier, and for the session */
+	fixture_free(fixture);
+}
+
+static void a_port_that_denies_the_barrier_gets_no_further_login_for_it(void **state)
+{
+	check_denied_barrier(false);
+	check_denied_barrier(true);
+}
+
 static void tgt_is_verified_by_its_controller(void **state)
 {
 	struct fixture *fixture = *state;
@@ -231,8 +257,9 @@ static int set_up_kernel(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[6 + ARRAY_SIZE(rows)] = {
+	struct CMUnitTest tests[7 + ARRAY_SIZE(rows)] = {
 		ROW(tgt_is_verified_by_its_controller),
+		cmocka_unit_test(a_port_that_denies_the_barrier_gets_no_further_login_for_it),
 		ROW(after_a_crash_the_wait_runs_from_the_start_of_the_daemon),
 		ROW(a_logout_waits_until_the_writes_are_released),
 		cmocka_unit_test_setup_teardown(a_logout_waits_until_the_writes_are_released,
@@ -246,7 +273,7 @@ int main(void)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		tests[6 + i] = (struct CMUnitTest){ .name = rows[i].name,
+		tests[7 + i] = (struct CMUnitTest){ .name = rows[i].name,
 						    .test_func = check_row,
 						    .initial_state = (void *)&rows[i] };
 	return cmocka_run_group_tests_name("manager minimum wait", tests, NULL, NULL);
