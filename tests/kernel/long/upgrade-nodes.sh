@@ -323,8 +323,10 @@ scenario_build=$old
 for node in a e; do check "the old version restores the state of node $node" at $node restore_state; done
 start_pathd
 resume_node e
+check "node a is fenced after the downgrade" all_are a fenced
+check "node e, whose state is from an earlier boot, is unregistered" all_are e unregistered
 for node in a e; do
-	check "node $node is fenced after the downgrade" all_are $node fenced
+	refused "node $node must reboot after the downgrade" 'must reboot' 3 at $node pr unfence --all
 	cannot_write "node $node cannot write after the downgrade" $node one
 done
 equals "the downgrade has changed no key" "$(all_keys)" "1 2 3 4, 1 2 3 4"
