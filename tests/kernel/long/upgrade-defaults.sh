@@ -25,13 +25,15 @@ kernel_state() {
 connections() { in_target ss -Htn state established | awk '{ print $3, $4 }' | sort; }
 settings() {
 	ctl node show --json | jq -c .name
-	ctl session list --json | jq -c '[.sessions[] | [.id, .target, .portal, .isid, .persistent, .auth]] | sort'
+	ctl session list --json | jq -c '[.sessions[] | [.id, .target, .portal, .isid, .persistent]] | sort'
 	ctl map list --json | jq -c '[.maps[] | [.name, .alias, .wwid, .policy, .failback, .no_path]] | sort'
 	ctl path list --json | jq -c '[.paths[] | [.name, .map, .device, .role, .preferred, .weight]] | sort'
 	ctl portal list --names
-	ctl persistent list --names
+	ctl persistent list --json | jq -c '[.records[] | [.target, .portal, .auth]] | sort'
 	ctl require list --names
 }
+# The method of an adopted session is "unknown" until its next login.
+first_auth() { ctl session list --json | jq -r ".sessions[] | select(.target == \"$iqn\" and .portal == \"10.0.1.2:3260\").auth"; }
 groups_in_use() { ctl path list --json | jq -c '[.paths[] | select(.in_use) | .name] | sort'; }
 incidents() { ctl history --json | jq -c '[.incidents[] | [.id, .start_us, .end_us != null, .kind, .object]] | sort'; }
 has_incidents() { [ "$(incidents | jq -c 'map(.[2])')" = "$1" ]; } # LIST: whether each has ended
@@ -142,6 +144,7 @@ fault refuse on 1
 check "the old version reports the outage" wait_until 6 eval 'has_paths 1 && has_incidents "[true,false]"'
 fault refuse off 1
 check "the old version logs in with the restored secrets" wait_until 6 eval 'has_paths 2 && has_incidents "[true,true]"'
+equals "that login of the old version uses mutual CHAP" "$(first_auth)" mutual_chap
 fault refuse on 1
 check "it reports another outage" wait_until 6 eval 'has_paths 1 && has_incidents "[true,true,false]"'
 incidents_before=$(incidents)
@@ -150,6 +153,7 @@ check "I/O completes on the other path" io_completes
 check "the new version reports the outage" wait_until 6 eval '! ctl status --check'
 fault refuse off 1
 check "the new version logs in with the old secrets" wait_until 6 has_paths 2
+equals "that login of the new version uses mutual CHAP" "$(first_auth)" mutual_chap
 check "the status is ok" is_healthy
 check "the incident ends" wait_until 6 has_incidents '[true,true,true]'
 equals "it is the one that the old version has opened" "$(incidents)" "${incidents_before/false/true}"

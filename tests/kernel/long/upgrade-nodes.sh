@@ -326,7 +326,7 @@ resume_node e
 check "node a is fenced after the downgrade" all_are a fenced
 check "node e, whose state is from an earlier boot, is unregistered" all_are e unregistered
 for node in a e; do
-	refused "node $node must reboot after the downgrade" 'must reboot' 3 at $node pr unfence --all
+	refused "node $node must reboot after the downgrade" 'must reboot' 1 at $node agent on $node
 	cannot_write "node $node cannot write after the downgrade" $node one
 done
 equals "the downgrade has changed no key" "$(all_keys)" "1 2 3 4, 1 2 3 4"
