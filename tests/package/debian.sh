@@ -204,6 +204,10 @@ equals "it restarts the service" "$(grep -E 'start|stop' "$root/calls" | grep -v
 rm "$root/etc/pathd/conf.d/test.conf"
 check "upgrades preserve local changes to pathd.conf" grep -q '^# mine' "$root/etc/pathd/pathd.conf"
 
+claim_rules_after() { in_root /var/lib/dpkg/info/pathd.prerm upgrade "$1" && find "$root/lib/udev/" -name '*-dm-claim-*' | wc -l; } # VERSION
+equals "an upgrade keeps the udev rules that clear DM_UUID" "$(claim_rules_after 9.9)" 2
+equals "a downgrade to 0.4.0 removes them before it unpacks the other rules" "$(claim_rules_after 0.4.0)" 0
+
 refused "removal fails while maps are in use" 'maps are in use' 1 \
 	with_running_daemon 's/"clients": 0/"clients": 1/' dpkg -r pathd-cluster pathd
 equals "the failed removal does not stop the service" "$(grep 'stop pathd.service' "$root/calls")" ""

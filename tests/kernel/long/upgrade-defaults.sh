@@ -146,7 +146,7 @@ fault refuse off 1
 check "the old version logs in with the restored secrets" wait_until 6 eval 'has_paths 2 && has_incidents "[true,true]"'
 equals "that login of the old version uses mutual CHAP" "$(first_auth)" mutual_chap
 fault refuse on 1
-check "it reports another outage" wait_until 6 eval 'has_paths 1 && has_incidents "[true,true,false]"'
+check "it reopens the incident when the outage recurs" wait_until 6 eval 'has_paths 1 && has_incidents "[true,false]"'
 incidents_before=$(incidents)
 switch_to "$new"
 check "I/O completes on the other path" io_completes
@@ -155,7 +155,7 @@ fault refuse off 1
 check "the new version logs in with the old secrets" wait_until 6 has_paths 2
 equals "that login of the new version uses mutual CHAP" "$(first_auth)" mutual_chap
 check "the status is ok" is_healthy
-check "the incident ends" wait_until 6 has_incidents '[true,true,true]'
+check "the incident ends" wait_until 6 has_incidents '[true,true]'
 equals "it is the one that the old version has opened" "$(incidents)" "${incidents_before/false/true}"
 equals "the maps, sessions and disks are still the same" "$(kernel_state)" "$kernel_before"
 equals "the settings have survived all steps" "$(settings)" "$settings_before"
