@@ -24,7 +24,6 @@ administer() { # ACTION K
 	map-flushbufs) blockdev --flushbufs "/dev/$map_block" ;;
 	map-add | map-change) udevadm trigger --action="${1#map-}" "/dev/$map_block" ;;
 	map-uevents) for _ in {1..20}; do echo change >"/sys/block/$map_block/uevent"; done ;;
-	map-rename) ! is_pathd || dmsetup --noudevsync rename "${names[0]}" other ;;
 	map-switch) map_dmsetup message 0 switch_group "$2" ;;
 	map-stop-queueing) ! is_pathd || map_dmsetup message 0 fail_if_no_path ;;
 	map-reload) ! is_pathd || /run/change-map reload ;;
@@ -39,6 +38,9 @@ administer() { # ACTION K
 }
 set_read_only() { if [ "$1" = on ]; then blockdev --setro "/dev/$map_block"; else blockdev --setrw "/dev/$map_block"; fi; } # on|off
 
+# pathd does not rename an open map.
+restore_name() { ! dmsetup info other &>/dev/null || dmsetup --noudevsync rename other "${names[0]}"; }
+
 # The kinds of set_fault that an administrator causes. The daemon itself must recover from the first two.
 set_admin_fault() { # KIND on|off K
 	case $1-$2 in
@@ -47,6 +49,8 @@ set_admin_fault() { # KIND on|off K
 	admin-delete-off) is_pathd || rescan ;;
 	admin-offline-on) offline_disk=$(disk_of_map "$3") && echo offline >"/sys/block/$offline_disk/device/state" ;;
 	admin-offline-off) echo running >"/sys/block/$offline_disk/device/state" ;;
+	admin-rename-on) ! is_pathd || /run/change-map rename ;;
+	admin-rename-off) restore_name ;;
 	admin-suspend-on) map_dmsetup suspend --noflush --nolockfs ;;
 	admin-suspend-off) map_dmsetup resume --noflush --nolockfs ;;
 	esac
@@ -74,6 +78,7 @@ set_udev_rule() { # rename|reload on|off
 	rm -f $rule
 	[ "$2" = off ] || echo "ACTION==\"change\", KERNEL==\"$map_block\", RUN+=\"/run/change-map $1\"" >$rule
 	udevadm control --reload
+	[ "$2" = on ] || { settle && restore_name; }
 	echo change >"/sys/block/$map_block/uevent"
 }
 has_one_repair_problem() { json_matches 0 '[.problems[].event] == ["map-load-failed"]' ctl status; }

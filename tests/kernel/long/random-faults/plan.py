@@ -14,11 +14,12 @@ NO_PATH = 900  # the default no-path-timeout
 NETWORK_FAULTS = ["black", "black-to", "black-from", "carrier", "refuse", "silent"]
 WORK = ["rescan", "trigger_udev", "restart crash", "restart clean"]
 # The actions of administrator.sh that may overlap any fault, and those that would make a fault worse.
-HARMLESS_ACTIONS = ["map-setra", "map-flushbufs", "map-add", "map-change", "map-uevents", "map-rename", "udev-reload",
+HARMLESS_ACTIONS = ["map-setra", "map-flushbufs", "map-add", "map-change", "map-uevents", "udev-reload",
                     "disk-setro", "disk-setrw", "disk-add", "disk-change"]
 OTHER_ACTIONS = ["map-switch", "map-stop-queueing", "map-reload", "disk-rereadpt", "disk-rescan", "disk-depth",
                  "disk-scheduler", "host-scan"]
-ADMIN_FAULTS = {"admin-fail": 5, "admin-delete": 5, "admin-offline": 70, "admin-suspend": 45}  # and their lengths
+# The faults and their lengths.
+ADMIN_FAULTS = {"admin-fail": 5, "admin-delete": 5, "admin-offline": 70, "admin-suspend": 45, "admin-rename": 70}
 OPTIMIZED, NON_OPTIMIZED, STANDBY, UNAVAILABLE = range(4)
 
 

@@ -49,7 +49,8 @@ CAUSES = {
     "busy": ["path-failed"], "window": ["path-failed"], "disk-pause": ["io-stalled"],
     "inactive": ["port-group-unavailable"], "no-lun": ["lun-unmapped"], "unmap_lun": ["lun-unmapped"],
     "admin-fail": ["path-failed"], "admin-delete": ["path-failed"], "admin-offline": ["disk-offline"],
-    "admin-suspend": ["map-changed-externally"], "set_udev_rule": ["map-load-failed"],
+    "admin-suspend": ["map-changed-externally"], "admin-rename": ["map-load-failed"],
+    "set_udev_rule": ["map-load-failed"],
 }
 # What pathd can observe instead, if a fault is brief or its test cannot run. The kernel sends no large pings.
 BROKEN_CONNECTIONS = ["timed-out", "connection-flapping", "path-failed", "io-stalled"]
@@ -61,7 +62,7 @@ BRIEF = 5  # a shorter network fault may show only as a stall or a lost connecti
 ADDED_UP = ["io-stalled", "connection-flapping"]
 LASTING = 30  # a fault of these kinds that lasts this long must be an incident
 UNMISTAKABLE = ("black", "black-to", "black-from", "carrier", "refuse", "portal-down", "target-down", "silent", "busy", "no-lun",
-                "admin-offline", "admin-suspend")
+                "admin-offline", "admin-suspend", "admin-rename")
 
 Request = namedtuple("Request", "start end device kind result")
 Fault = namedtuple("Fault", "start end kind path")
