@@ -97,7 +97,8 @@ check_io_errors() {
 }
 # A second daemon is node 2. It stops when it has registered its key.
 join_as_node_2() {
-	local work=$work/b pathd_run=$work/b pathd_state='' pathd_options=(--plane engine) pathd_pid
+	local work=$work/b
+	local pathd_run=$work pathd_state='' pathd_options=(--plane engine) pathd_pid
 	mkdir "$work" && start_pathd - <<<$'[initiator]\nname = iqn.2026-01.org.example:b'
 	ctl node set --cluster-id aabbccccbbaa --node-id 2 --nodes 1=a,2=b && ctl portal add 10.0.1.2 &&
 		ctl login "$iqn" --user bob --secret-file /etc/pathd/ours && ctl pr join mpath0 && end_pathd
