@@ -72,6 +72,13 @@ done
 check "deleted: pr status then succeeds" on a pr status
 fence_succeeds left 12
 
+# ---- the array of the cluster disks hangs ----
+
+kill -STOP "$pid_one"
+refused "hanging array: the fence names its time limit" "RESERVE IN .* time limit of 1 s" 5 on a ctl --timeout 1s pr fence 2
+kill -CONT "$pid_one"
+check "hanging array: node b can still write" writes b 12
+
 # ---- another cluster's LUN, a deleted snapshot, and a private array that hangs ----
 
 cluster=112233445566 node_list=2=c start_node c 2

@@ -58,8 +58,14 @@ static int execute_once(struct lun *lun, const struct cluster_command *command, 
 /* Transient errors become -ENODATA, because the command may or may not have been executed. */
 static int fail_command(struct lun *lun, int code, const char *name)
 {
-	struct fault *fault = lun->operation->fault;
+	const struct operation *operation = lun->operation;
+	struct fault *fault = operation->fault;
 
+	/* The call's own error would blame pathd, and name only the rest of the time. */
+	if (code == -ETIMEDOUT && fault->cause == CAUSE_DAEMON_TIMEOUT)
+		return fault_set(fault, -ENODATA,
+				 "%s has not completed within the time limit of %d s", name,
+				 operation->call->timeout_ms / 1000);
 	if (is_transient(code)) {
 		fault->code = -ENODATA;
 		fault->cause = 0;
