@@ -83,7 +83,8 @@ keep_iscsid_manually() {
 	install_old_version /root/old/pathd_*.deb && pathctl import --files-only &&
 		sed -i -E '/^adopt = all/d; /^\[/h; G; /\n\[(login|portal) /d; s/\n.*//' /etc/pathd/conf.d/00-import.conf &&
 		install -Dm 644 <(printf '%s\n' '[Service]' ExecStop=) /etc/systemd/system/open-iscsi.service.d/pathd.conf &&
-		systemctl daemon-reload && systemctl mask --now multipathd.socket multipathd.service && systemctl enable --now pathd
+		systemctl daemon-reload && systemctl mask --now multipathd.socket multipathd.service && systemctl enable --now pathd &&
+		within 6 map_of plain # 0.4.0 has imported the binding that the revert has left
 }
 upgrade_alongside_iscsid() {
 	rm /root/new/pathd-*.deb
