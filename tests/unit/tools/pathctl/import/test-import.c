@@ -765,6 +765,24 @@ static void put_disk(void **state)
 	put_file(*state, "sys/block/sdb/device/vendor", "LIO-ORG \n");
 }
 
+static void the_old_binding_of_a_plain_disk_declares_no_map(void **state)
+{
+	cleanup(plan_free) struct plan removed = { 0 }, listed = { 0 };
+	cleanup(freep) char *without_map = NULL, *with_map = NULL;
+
+	put_disk(state);
+	put_file(*state, "etc/multipath.conf", "defaults {\n\tuser_friendly_names yes\n}\n");
+	put_file(*state, "etc/multipath/bindings", "mpatha " WWID "\n");
+	put_file(*state, "etc/multipath/wwids", "#" WWID "/\n");
+	without_map = import(*state, &removed);
+	assert_null(strstr(without_map, "[map "));
+	assert_reported(&removed, PLAN_NOT_NEEDED, "mpatha", "no map");
+
+	put_file(*state, "etc/multipath/wwids", "/" WWID "/\n");
+	with_map = import(*state, &listed);
+	assert_non_null(strstr(with_map, "[map " WWID "]\nname = mpatha\n"));
+}
+
 static struct config *import_config(const char *root, const char *dump, struct plan *plan)
 {
 	cleanup(freep) char *text = import_dump(root, dump, plan);
@@ -1473,6 +1491,7 @@ int main(void)
 		TEST(import_does_not_rename_an_existing_map),
 		TEST(flush_on_last_del_is_not_imported_for_iscsid),
 		TEST(aliases_and_bindings_become_map_names),
+		TEST(the_old_binding_of_a_plain_disk_declares_no_map),
 		TEST(blacklist_exceptions_keep_maps_enabled),
 		TEST(blacklist_rule_does_not_remove_an_existing_map),
 		TEST(built_in_devices_override_defaults_and_are_saved),
