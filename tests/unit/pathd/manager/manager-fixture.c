@@ -17,6 +17,7 @@
 
 #include "pathd/dsm-quirks.h"
 #include "base/array.h"
+#include "host/machine.h"
 #include "manager-fixture-internal.h"
 #include "util/log.h"
 #include "util/pool.h"
@@ -29,9 +30,13 @@ static void open_all(struct fixture *fixture)
 {
 	struct fault fault = { 0 };
 	struct manager_setup setup;
+	struct machine machine;
 
+	machine_identify("", fixture->state_dir, &machine);
+	if (!machine.id[0]) /* as in a chroot or a container */
+		strcpy(machine.id, "fixture");
 	assert_int_equal(pool_new(fixture->event, 1, POOL_WITH_STORE, &fixture->pool, &fault), 0);
-	if (store_open(fixture->state_dir, &fixture->store, &fault) < 0)
+	if (store_open_on(fixture->state_dir, &machine, &fixture->store, &fault) < 0)
 		fail_msg("%s", fault.text);
 	store_attach(fixture->store, fixture->pool);
 	if (secret_key_open(fixture->state_dir, &fixture->key, &fault) < 0)
