@@ -233,12 +233,10 @@ static void set_seconds(const struct scope *scope, const struct conf_entry *entr
 	set(scope, FROM(entry), option, strcmp(entry->value, "off") == 0 ? "off" : time.text);
 }
 
-static void import_port_timeouts(const struct scope *scope)
+static void import_fast_io_fail(const struct scope *scope)
 {
 	const struct conf_entry *fast_io_fail =
 		check_number(scope, scope_get(scope, "fast_io_fail_tmo"), "off");
-	const struct conf_entry *dev_loss = check_number(scope, scope_get(scope, "dev_loss_tmo"),
-							 "infinity 2147483647 4294967295");
 	const bool is_zero = fast_io_fail && strcmp(fast_io_fail->value, "0") == 0;
 
 	/* The sessions of a map may really use a longer timer, for example that of another LUN. */
@@ -253,8 +251,6 @@ static void import_port_timeouts(const struct scope *scope)
 		set(scope, FROM(fast_io_fail), "fast-io-fail-tmo", "off");
 	else if (fast_io_fail)
 		set_seconds(scope, fast_io_fail, "fast-io-fail-tmo", FAST_IO_FAIL_MAX_S);
-	if (dev_loss)
-		set_seconds(scope, dev_loss, "dev-loss-tmo", PLANE_DEV_LOSS_MAX_S);
 }
 
 /* ---- path selection ---- */
@@ -378,6 +374,15 @@ static void import_device_options(const struct scope *scope)
 
 /* ---- options that [map WWID] does not have ---- */
 
+static void import_dev_loss(const struct scope *scope)
+{
+	const struct conf_entry *entry = check_number(scope, scope_get(scope, "dev_loss_tmo"),
+						      "infinity 2147483647 4294967295");
+
+	if (entry)
+		set_seconds(scope, entry, "dev-loss-tmo", PLANE_DEV_LOSS_MAX_S);
+}
+
 static void import_checker(const struct scope *scope)
 {
 	const struct conf_entry *entry = scope_get(scope, "path_checker");
@@ -441,9 +446,10 @@ void import_map_options(const struct scope *scope)
 	import_no_path(scope);
 	import_failback(scope);
 	import_device_options(scope);
-	import_port_timeouts(scope);
+	import_fast_io_fail(scope);
 	if (scope->level && strcmp(scope->level, "multipaths") == 0)
 		return;
+	import_dev_loss(scope);
 	import_checker(scope);
 	import_priority(scope);
 	import_prefix(scope);
