@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# For Fedora, RHEL 9 and derivatives. Build it from the tarball of "meson dist": rpmbuild -tb pathd-VERSION.tar.xz
+# For Fedora, RHEL and derivatives. Build it from the tarball of "meson dist": rpmbuild -tb pathd-VERSION.tar.xz
 # tests/package/rpm.sh compares the file lists with what meson installs, and tests/portability/rpm.sh builds it.
 
 # RHEL has isa-l only in EPEL. To use that, build --with isal.
@@ -22,7 +22,7 @@ Source0:        %{name}-%{version}.tar.xz
 
 BuildRequires:  corosynclib-devel
 BuildRequires:  device-mapper-devel
-BuildRequires:  gcc
+BuildRequires:  gcc >= 16
 BuildRequires:  inih-devel
 %if %{with isal}
 BuildRequires:  isa-l-devel
@@ -30,7 +30,7 @@ BuildRequires:  isa-l-devel
 BuildRequires:  json-c-devel
 BuildRequires:  libaio-devel
 BuildRequires:  libsmartcols-devel
-BuildRequires:  meson >= 0.56
+BuildRequires:  meson >= 1.0
 BuildRequires:  nettle-devel
 BuildRequires:  sqlite-devel
 BuildRequires:  systemd-devel

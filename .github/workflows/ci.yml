@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Each job runs one script that also works on any Debian 12 machine. Put logic into the scripts, not here.
+# Each job runs one script that also works on any Debian 12 machine with GCC 16. Put logic into the scripts, not here.
 name: CI
 
 on:
@@ -44,6 +44,8 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .github/install-gcc /opt/gcc /usr/local/bin
       - run: ${{ matrix.command }}
       # The result depends on the date, so it must not decide whether a commit passes.
       - if: github.event_name == 'schedule' && matrix.name == 'tests'

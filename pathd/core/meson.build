@@ -55,8 +55,8 @@ custom_target(
   'pathd.conf.5',
   input : '../../docs/man/pathd.conf.5.in',
   output : 'pathd.conf.5',
-  # The keyword "feed" needs meson 0.59.
-  command : ['sh', '-c', '"$0" options <"$1"', doc_texts, '@INPUT@'],
+  command : [doc_texts, 'options'],
+  feed : true,
   capture : true,
   install : true,
   install_dir : get_option('mandir') / 'man5',

@@ -8,13 +8,13 @@ work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
 # shellcheck source=tests/lib/checks.sh
 . "$source/tests/lib/checks.sh"
-needs clang
+needs clang-22
 
 echo '#define assert(condition)' >"$work/assert.h"
 echo 'void free(void *); void *aligned_alloc(__SIZE_TYPE__, __SIZE_TYPE__);' >"$work/stdlib.h"
 size_of() { # BYTES: prints the result of buffer_size()
 	printf '#include <pathd/engine/buffers.c>\nsize_t probe(void) { return buffer_size(%s); }\n' "$1" |
-		clang --target=arm-linux-gnueabihf -ffreestanding -nostdlibinc -I"$work" -I"$source" \
+		clang-22 -std=gnu23 --target=arm-linux-gnueabihf -ffreestanding -nostdlibinc -I"$work" -I"$source" \
 			-I"$source/include" -O2 -S -emit-llvm -o - -x c - | sed -n '/@probe(/,/^}/s/^ *ret i32 //p'
 }
 for row in 4096:4096 4097:8192 8192:8192 8193:16384 33554432:33554432; do

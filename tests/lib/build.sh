@@ -59,7 +59,7 @@ build_tsan() {
 
 # libFuzzer programs. This is also the check that clang builds everything without a warning.
 build_fuzz() {
-	CC=clang configure fuzz -Doptimization=1 -Dfuzzers=true -Dunit-tests=false "${sanitizers[@]}" && compile fuzz
+	CC=clang-22 configure fuzz -Doptimization=1 -Dfuzzers=true -Dunit-tests=false "${sanitizers[@]}" && compile fuzz
 }
 
 # The programs and the Debian packages of the commits from which the upgrade is tested. It needs the Git history.

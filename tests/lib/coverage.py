@@ -9,12 +9,19 @@ counters when it exits, so a daemon that a test kills contributes nothing.
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 from collections import defaultdict
 from pathlib import Path
 
 PRODUCT = ("dsm", "initiator", "pathd", "policies", "tools")
+
+
+def gcov_tool():
+    """Returns the gcov-tool that belongs to gcov. The one in PATH may be from another version of GCC."""
+    gcov = Path(shutil.which("gcov")).resolve()
+    return gcov.with_name(gcov.name.replace("gcov", "gcov-tool"))
 
 
 def read_lines(source, directory):
@@ -39,7 +46,7 @@ def add_guests(build):
         if not any(release.rglob("*.gcda")):
             subprocess.run(["cp", "-r", f"{counters}/.", release], check=True)
         else:
-            subprocess.run(["gcov-tool", "merge", "--output", release, release, counters], check=True,
+            subprocess.run([gcov_tool(), "merge", "--output", release, release, counters], check=True,
                            stdout=subprocess.DEVNULL)
 
 

@@ -31,7 +31,7 @@ def product_sources(build):
 
 
 def analyze(build, path, options):
-    command = ["clang", "--analyze", "-o", "-", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={MAX_NODES}",
+    command = ["clang-22", "--analyze", "-o", "-", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={MAX_NODES}",
                f"-I{SOURCE}/include", "-include", HERE / "analyzer-model.h", *options, path]
     result = subprocess.run(command, cwd=build, capture_output=True)
     if result.returncode != 0:

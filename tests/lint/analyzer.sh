@@ -5,7 +5,7 @@ set -u
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lib/checks.sh
 . "$here/../lib/checks.sh"
-needs clang python3
+needs clang-22 python3
 
 findings=$("$here/analyzer.py" "$1") || : "${findings:=the analyzer failed; see the log}"
 equals "the clang analyzer finds nothing" "$(head -n 5 <<<"$findings")" ""

@@ -12,12 +12,12 @@ arm64) triplet=aarch64-linux-gnu cpu=aarch64 endian=little ;; # char is unsigned
 armhf) triplet=arm-linux-gnueabihf cpu=arm endian=little ;;   # long and size_t have 32 bits
 s390x) triplet=s390x-linux-gnu cpu=s390x endian=big ;;
 esac
-needs clang "$triplet-ld" "qemu-$cpu"
+needs clang-22 "$triplet-ld" "qemu-$cpu"
 
 configure() {
 	cat >"$root/cross.ini" <<-TEXT
 		[binaries]
-		c = ['clang', '--target=$triplet', '--sysroot=$root']
+		c = ['clang-22', '--target=$triplet', '--sysroot=$root']
 		ar = '$triplet-ar'
 		strip = '$triplet-strip'
 		pkgconfig = 'pkg-config'

@@ -508,8 +508,6 @@ static void a_new_login_option_gets_its_column(void **state)
 	struct store_change all[ARRAY_SIZE(changes)];
 	struct store_image image;
 
-	if (sqlite3_libversion_number() < 3035000)
-		skip(); /* the test needs DROP COLUMN; pathd does not */
 	put_everything(fixture, all);
 	store_close(fixture->store);
 	fixture->store = NULL;

@@ -96,8 +96,6 @@ static void upgrade_from_version_16_keeps_names_and_session_numbers(void **state
 {
 	struct fixture *fixture = *state;
 
-	if (sqlite3_libversion_number() < 3035000)
-		skip(); /* the test needs DROP COLUMN; pathd does not */
 	log_in(fixture, BETA, 0, NULL);
 	fixture->luns[0].naa++;
 	log_in(fixture, ALPHA, 1, NULL);
