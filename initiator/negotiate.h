@@ -2,7 +2,6 @@
 /* Negotiation of the operational keys: our offers, the target's responses and the results. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "pathd/iscsi-text.h"

@@ -12,7 +12,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -95,8 +94,8 @@ struct slot {
 	struct task_buffers buffers;
 	uint8_t unused[24]; /* pads to a power of two, so that indexing is a shift */
 };
-_Static_assert(sizeof(void *) != 8 || sizeof(struct slot) == 128,
-	       "the slot size must be a power of two on 64-bit machines");
+static_assert(sizeof(void *) != 8 || sizeof(struct slot) == 128,
+	      "the slot size must be a power of two on 64-bit machines");
 
 enum entry_kind {
 	ENTRY_COMMAND,

@@ -289,7 +289,7 @@ static const struct dsm_rule rules[] = {
 static const struct dsm_rule unknown = { "target returned an unknown SCSI status", .commands = ANY,
 					 FAIL_PATH(EIO) };
 
-_Static_assert(ARRAY_SIZE(rules) < 255, "dsm_attempts.rule is 8 bits wide");
+static_assert(ARRAY_SIZE(rules) < 255, "dsm_attempts.rule is 8 bits wide");
 
 static bool sense_matches(const struct dsm_rule *rule, const struct scsi_sense *sense)
 {

@@ -9,8 +9,8 @@
 
 #define SCAN_COMMANDS_MAX 16 /* pathd's limit */
 
-_Static_assert(DSM_SCAN_BYTES(DSM_SCAN_LUNS_INITIAL) <= DSM_PROBE_DATA_MAX,
-	       "the first REPORT LUNS response must fit in the probe buffer");
+static_assert(DSM_SCAN_BYTES(DSM_SCAN_LUNS_INITIAL) <= DSM_PROBE_DATA_MAX,
+	      "the first REPORT LUNS response must fit in the probe buffer");
 
 void dsm_scan_init(struct dsm_scan *scan, const struct dsm_probe_config *config, uint64_t *luns,
 		   uint16_t capacity)

@@ -2,7 +2,6 @@
 /* Sanitizing of strings from targets, and VPD page header checks. Private to dsm/. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Decoders for READ CAPACITY, MODE SENSE and REPORT LUNS. */
 #include <errno.h>
+#include <stdckdint.h>
 
 #include "base/bytes.h"
 
@@ -50,8 +51,7 @@ int scsi_capacity_16_decode(const uint8_t *data, size_t length, struct dsm_geome
 		return -ENOTSUP;
 	/* 2^64 blocks do not fit, and NBD offsets are signed: 2^63 bytes at most. */
 	if (get_be64(data) == UINT64_MAX ||
-	    __builtin_mul_overflow(get_be64(data) + 1, geometry.block_bytes, &bytes) ||
-	    bytes > INT64_MAX)
+	    ckd_mul(&bytes, get_be64(data) + 1, geometry.block_bytes) || bytes > INT64_MAX)
 		return -ENOTSUP;
 	geometry.capacity_blocks = get_be64(data) + 1;
 	geometry.physical_block_bytes = geometry.block_bytes;

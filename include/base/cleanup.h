@@ -10,11 +10,11 @@
 #define cleanup(function) __attribute__((cleanup(function)))
 
 /** Transfer ownership of a pointer: return it and set the variable to NULL. */
-#define take(pointer)                                   \
-	({                                              \
-		__typeof__(pointer) taken_ = (pointer); \
-		(pointer) = NULL;                       \
-		taken_;                                 \
+#define take(pointer)                               \
+	({                                          \
+		typeof(pointer) taken_ = (pointer); \
+		(pointer) = NULL;                   \
+		taken_;                             \
 	})
 
 /** Transfer ownership of a file descriptor: return it and set the variable to -1. */

@@ -2,8 +2,6 @@
 /* Intrusive circular doubly linked list with a head node. All operations are O(1). */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/array.h"
 
 struct list {
@@ -86,14 +84,13 @@ static inline void list_splice(struct list *head, struct list *from)
 #define list_pop(head, type, member) \
 	(list_empty(head) ? NULL : list_entry(list_take_first(head), type, member))
 
-#define list_for_each(entry, head, member)                                 \
-	for (entry = list_entry((head)->next, __typeof__(*entry), member); \
-	     &entry->member != (head);                                     \
-	     entry = list_entry(entry->member.next, __typeof__(*entry), member))
+#define list_for_each(entry, head, member)                                                       \
+	for (entry = list_entry((head)->next, typeof(*entry), member); &entry->member != (head); \
+	     entry = list_entry(entry->member.next, typeof(*entry), member))
 
 /** Iterate over the entries of a list. The loop body may remove and free the current entry. */
-#define list_for_each_safe(entry, after, head, member)                          \
-	for (entry = list_entry((head)->next, __typeof__(*entry), member),      \
-	    after = list_entry(entry->member.next, __typeof__(*entry), member); \
-	     &entry->member != (head);                                          \
-	     entry = after, after = list_entry(entry->member.next, __typeof__(*entry), member))
+#define list_for_each_safe(entry, after, head, member)                      \
+	for (entry = list_entry((head)->next, typeof(*entry), member),      \
+	    after = list_entry(entry->member.next, typeof(*entry), member); \
+	     &entry->member != (head);                                      \
+	     entry = after, after = list_entry(entry->member.next, typeof(*entry), member))

@@ -8,7 +8,6 @@
 #include <ctype.h>
 #include <fnmatch.h>
 #include <regex.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -7,7 +7,7 @@
 #pragma once
 
 #include <inttypes.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -77,8 +77,7 @@ static inline bool quantity_parse(const char *text, struct quantity_range range,
 	uint64_t value = 0;
 
 	for (size_t i = 0; i < digits; i++)
-		if (__builtin_mul_overflow(value, 10, &value) ||
-		    __builtin_add_overflow(value, text[i] - '0', &value))
+		if (ckd_mul(&value, value, 10) || ckd_add(&value, value, text[i] - '0'))
 			return false;
 	if (value == 0 && !*symbol)
 		symbol = stored->symbol;
@@ -87,7 +86,7 @@ static inline bool quantity_parse(const char *text, struct quantity_range range,
 
 		if (given->base != stored->base || strcmp(given->symbol, symbol) != 0)
 			continue;
-		if (__builtin_mul_overflow(value, given->factor, &value) || value % stored->factor)
+		if (ckd_mul(&value, value, given->factor) || value % stored->factor)
 			return false;
 		value /= stored->factor;
 		if (value < range.min || value > range.max)

@@ -2,7 +2,6 @@
 /* Sanitizing of untrusted UTF-8 text for display. Source: RFC 3629, 4; Unicode, 23.2 and 23.3. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 /* Decide which map a path belongs to. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 /* Deviations of array families from the standards. dsm/quirks.c has one entry per family. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "pathd/scsi-reserve.h"

@@ -2,7 +2,6 @@
 /* The wwids file of multipath-tools, which has one "/WWID/" per line. */
 #pragma once
 
-#include <stdbool.h>
 #include <string.h>
 
 #define WWIDS_FILE_DIR "/etc/multipath"

@@ -177,7 +177,7 @@ static bool add_line(const struct option *option, void *field, const char *value
 {
 	const uintptr_t end = (uintptr_t)field + option->size;
 	size_t *count =
-		(size_t *)(end + (_Alignof(size_t) - end % _Alignof(size_t)) % _Alignof(size_t));
+		(size_t *)(end + (alignof(size_t) - end % alignof(size_t)) % alignof(size_t));
 
 	if (!*value) {
 		*count = 0;

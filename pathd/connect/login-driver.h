@@ -11,7 +11,6 @@
 #pragma once
 
 #include <net/if.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/fault.h"

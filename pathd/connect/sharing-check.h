@@ -10,8 +10,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
-
 struct fault;
 struct login_plan;
 struct manager;

@@ -2,7 +2,6 @@
 /* Access control for the control socket. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -2,8 +2,6 @@
 /* Conversion of the Varlink type LoginOptions to the manager's login options. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "commands/commands.h"
 #include "config/secrets.h"
 

@@ -2,8 +2,6 @@
 /* Parameters that several map methods share. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "pathd/policy.h"
 
 struct call;

@@ -2,7 +2,6 @@
 /* Internal interfaces of the control server: connections, calls and dispatching. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 #include <systemd/sd-event.h>

@@ -10,7 +10,6 @@
  * "@POLICIES@" with the list of policies.
  */
 #include <assert.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 /* The types that the manager shares with its callers: its setup, and the arguments and replies of commands. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,6 +6,7 @@
  * which can still fail.
  */
 #include <dlfcn.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 
 #include "util/shortage.h"
@@ -52,7 +53,7 @@ void *calloc(size_t count, size_t bytes)
 
 	if (!resolve())
 		return NULL;
-	if (__builtin_mul_overflow(count, bytes, &total) || !is_small(total))
+	if (ckd_mul(&total, count, bytes) || !is_small(total))
 		return next_calloc(count, bytes);
 	return SHORTAGE_RETRY(NULL, next_calloc(count, bytes));
 }

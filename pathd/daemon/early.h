@@ -6,8 +6,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
-
 struct config;
 struct fault;
 struct secret_key;

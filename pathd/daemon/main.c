@@ -138,8 +138,8 @@ static const struct plane_ops *choose_plane(struct daemon *daemon, struct fault 
 
 static void check_conflicts(bool coexist_with_multipathd, struct fault found[MANAGER_CONFLICTS_MAX])
 {
-	_Static_assert(MANAGER_CONFLICTS_MAX == CONFLICT_SERVICES,
-		       "one array element for each conflicting service");
+	static_assert(MANAGER_CONFLICTS_MAX == CONFLICT_SERVICES,
+		      "one array element for each conflicting service");
 	conflict_check_services("", coexist_with_multipathd, found);
 }
 

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /** Embedded in a larger struct. Once posted, it belongs to run(). */

@@ -6,7 +6,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <urcu/urcu-memb.h>
 
@@ -107,7 +106,7 @@ struct map_choice {
 	struct policy_candidate candidates[POLICY_PATHS_MAX];
 	struct engine_path *paths[POLICY_PATHS_MAX];
 	struct map_path_run run;
-	_Alignas(uint64_t) uint8_t memory[POLICY_MEMORY_MAX];
+	alignas(uint64_t) uint8_t memory[POLICY_MEMORY_MAX];
 };
 
 /** The export names of a map. [0] is the name reported to clients. */

@@ -2,7 +2,6 @@
 #include "kernel-log.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -2,7 +2,6 @@
 #include "loopback.h"
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <sys/socket.h>
 
 #include "base/cleanup.h"

@@ -99,8 +99,8 @@ static void read_id(char text[MACHINE_TEXT_SIZE])
 						      70, c4, 1b, e2, 98);
 	sd_id128_t machine;
 
-	_Static_assert(MACHINE_TEXT_SIZE >= SD_ID128_STRING_MAX,
-		       "the buffer must hold a machine ID");
+	static_assert(MACHINE_TEXT_SIZE >= SD_ID128_STRING_MAX,
+		      "the buffer must hold a machine ID");
 	if (sd_id128_get_machine_app_specific(pathd, &machine) >= 0)
 		sd_id128_to_string(machine, text);
 }

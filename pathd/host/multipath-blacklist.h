@@ -2,8 +2,6 @@
 /* Determines which disks the blacklist in multipath.conf excludes from multipathd. */
 #pragma once
 
-#include <stdbool.h>
-
 /**
  * multipath_conf_blacklists - read /etc/multipath.conf and its drop-in files below @root.
  * @iscsi: set to whether the blacklist covers all iSCSI disks

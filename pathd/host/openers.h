@@ -2,7 +2,6 @@
 /* Finds the processes that have a block device open. Reading /proc/PID/fd needs CAP_SYS_PTRACE. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <linux/rtnetlink.h>
-#include <stdbool.h>
 
 #include "resolve.h"
 

@@ -40,7 +40,7 @@ static bool read_wwid(const char *device, char wwid[PLANE_NAME_MAX])
 	cleanup(fclosep) FILE *file = open_file("%s/dm/uuid", device);
 	char prefix[8];
 
-	_Static_assert(PLANE_NAME_MAX >= 128, "the buffer must match the scanf field width");
+	static_assert(PLANE_NAME_MAX >= 128, "the buffer must match the scanf field width");
 	return file && fscanf(file, "%7[a-z]-%127s", prefix, wwid) == 2 &&
 	       (strcmp(prefix, "mpath") == 0 || strcmp(prefix, "pathd") == 0);
 }

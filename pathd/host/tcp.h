@@ -2,7 +2,6 @@
 /* The state of a TCP connection, from TCP_INFO. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "pathd/iscsi-liveness.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #pragma once
 
-#include <stdbool.h>
 #include <unistd.h>
 
 /** Our limit for how long udev's programs, such as kpartx, keep a device open on a busy host. */

@@ -10,7 +10,6 @@
 #include <netinet/in.h> /* before the kernel's, which then leaves out what both have */
 
 #include <linux/xfrm.h>
-#include <stdbool.h>
 
 #include "resolve.h"
 

@@ -2,7 +2,6 @@
 /* LUN alerts: conditions that a LUN reports and an administrator must fix, and when they expire. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct dsm_rule;

@@ -2,8 +2,6 @@
 /* The life cycle of a map in the data plane, and the reasons that hold a map back. */
 #pragma once
 
-#include <stdbool.h>
-
 struct map;
 
 enum map_life {

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/list.h"

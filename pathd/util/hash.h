@@ -50,6 +50,6 @@ uint64_t hash_number(uint64_t number);
 	})
 
 /** Iterate over the objects with @key_hash. The loop body must not remove the current one. */
-#define hash_for_each(entry, table, key_hash, member)                                            \
-	for (entry = hash_entry(hash_first(table, key_hash), __typeof__(*entry), member); entry; \
-	     entry = hash_entry(hash_next(&entry->member), __typeof__(*entry), member))
+#define hash_for_each(entry, table, key_hash, member)                                        \
+	for (entry = hash_entry(hash_first(table, key_hash), typeof(*entry), member); entry; \
+	     entry = hash_entry(hash_next(&entry->member), typeof(*entry), member))

@@ -10,6 +10,7 @@
  */
 #pragma once
 
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,7 +32,7 @@ static inline size_t memory_array_bytes(size_t count, size_t bytes)
 {
 	size_t total;
 
-	if (__builtin_mul_overflow(count, bytes, &total))
+	if (ckd_mul(&total, count, bytes))
 		abort();
 	return total ?: 1;
 }

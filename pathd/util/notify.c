@@ -2,7 +2,6 @@
 #include "notify.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +33,7 @@ int notify_send(const char *text, int fd, unsigned int timeout_ms)
 {
 	const struct timeval timeout = { timeout_ms / 1000, timeout_ms % 1000 * 1000 };
 	const char *path = getenv("NOTIFY_SOCKET");
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(fd))] = { 0 };
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(fd))] = { 0 };
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	struct iovec data = { (char *)text, strlen(text) };
 	struct msghdr message = { .msg_name = &address, .msg_iov = &data, .msg_iovlen = 1 };

@@ -30,8 +30,8 @@ static struct {
 	unsigned int noted; /* since shortage_expire(); needs the lock */
 } state = { .lock = PTHREAD_MUTEX_INITIALIZER, .fd = -1 };
 
-static _Thread_local unsigned int waits = SHORTAGE_MEMORY;
-static _Thread_local unsigned int failures;
+static thread_local unsigned int waits = SHORTAGE_MEMORY;
+static thread_local unsigned int failures;
 
 /* ---- the reserves; the caller holds the lock ---- */
 

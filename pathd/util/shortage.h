@@ -7,7 +7,6 @@
 #pragma once
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/fault.h"
@@ -84,7 +83,7 @@ bool shortage_retry(bool is_first);
  */
 #define SHORTAGE_RETRY(failure, call)                                                \
 	({                                                                           \
-		__typeof__(call) result_;                                            \
+		typeof(call) result_;                                                \
 		bool is_first_ = true;                                               \
 		while ((result_ = (call)) == (failure) && shortage_retry(is_first_)) \
 			is_first_ = false;                                           \

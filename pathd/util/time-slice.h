@@ -2,7 +2,6 @@
 /* Time slices for long work in the main event loop, and thread priorities. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <systemd/sd-event.h>
 #include <time.h>

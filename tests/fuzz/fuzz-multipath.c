@@ -7,7 +7,6 @@
  */
 #include <assert.h>
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

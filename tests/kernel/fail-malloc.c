@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 enum mode {
@@ -31,7 +30,7 @@ __attribute__((constructor)) static void set_up(void)
 
 static bool fails(void)
 {
-	static _Thread_local bool failed;
+	static thread_local bool failed;
 
 	failed = mode == FAIL_ALL || (mode == FAIL_EVERY_SECOND && !failed);
 	if (failed)

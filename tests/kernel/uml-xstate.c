@@ -16,7 +16,7 @@
 
 #define XSAVE_BYTES_MAX 16384 /* AMX needs 11008 */
 
-static __typeof__(ptrace) *real_ptrace;
+static typeof(ptrace) *real_ptrace;
 
 __attribute__((constructor)) static void set_up(void)
 {

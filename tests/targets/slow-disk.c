@@ -9,7 +9,6 @@
 #undef _FILE_OFFSET_BITS /* it would make pwrite() an alias of pwrite64() */
 #include <dlfcn.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #define PRKEYS_FILE "/etc/multipath/prkeys"

@@ -2,7 +2,6 @@
 /* Human-readable text: safe printing, display width, and formatting of sizes and times. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -2,8 +2,6 @@
 /* A blocking Varlink client on a Unix socket, with timeouts. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/fault.h"
 
 struct client;

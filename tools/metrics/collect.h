@@ -2,8 +2,6 @@
 /* Collects the current state from the daemon. The functions block, with a timeout. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/fault.h"
 
 #include "exposition.h"

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -89,8 +89,8 @@ void reconcile_step_started(struct reconcile_step *step, int code, const struct 
 struct manager_login_options reconcile_interfaces(const struct config_object_login *login,
 						  const char *from[LOGIN_INTERFACES_MAX])
 {
-	_Static_assert(CONFIG_OBJECT_FROM_MAX == LOGIN_INTERFACES_MAX,
-		       "files and commands must allow the same number of interfaces");
+	static_assert(CONFIG_OBJECT_FROM_MAX == LOGIN_INTERFACES_MAX,
+		      "files and commands must allow the same number of interfaces");
 	for (size_t i = 0; i < login->from_count; i++)
 		from[i] = login->from[i];
 	return (struct manager_login_options){ .from = from, .from_count = login->from_count };

@@ -14,10 +14,10 @@
 #define MESSAGE_MAX 128
 #define LOGGED_TABLE_BYTES 700 /* for each line of the log */
 
-_Static_assert(offsetof(struct dm_target_msg, message) == sizeof(uint64_t),
-	       "the message text follows the sector field");
-_Static_assert(DM_UUID_MAX == DM_UUID_LEN && DM_NAME_MAX == DM_NAME_LEN,
-	       "the limits match <linux/dm-ioctl.h>");
+static_assert(offsetof(struct dm_target_msg, message) == sizeof(uint64_t),
+	      "the message text follows the sector field");
+static_assert(DM_UUID_MAX == DM_UUID_LEN && DM_NAME_MAX == DM_NAME_LEN,
+	      "the limits match <linux/dm-ioctl.h>");
 
 int dm_control_open(struct fault *fault)
 {

@@ -2,7 +2,6 @@
 /* Find out what is using a block device. Reads /sys and /proc, and may block briefly. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <pthread.h>
-#include <stdbool.h>
 
 enum dm_interrupt_state { DM_INTERRUPT_FORBIDDEN, DM_INTERRUPT_ALLOWED, DM_INTERRUPT_SENT };
 

@@ -28,7 +28,7 @@ static bool find_entry(int at, const char *path, const char *prefix, char *out, 
 {
 	cleanup(closep) int fd =
 		SHORTAGE_RETRY(-1, openat(at, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-	_Alignas(struct dirent64) char buffer[2048];
+	alignas(struct dirent64) char buffer[2048];
 	const struct dirent64 *entry;
 	ssize_t filled;
 

@@ -2,7 +2,6 @@
 /* What is known about users of a disk that appear neither in sysfs nor in the mount table. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

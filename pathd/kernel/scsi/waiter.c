@@ -17,7 +17,7 @@
 #define WAITER_NAME "pathd-wait"
 
 struct stack {
-	_Alignas(16) char bytes[STACK_BYTES];
+	alignas(16) char bytes[STACK_BYTES];
 };
 
 static pid_t start_waiter(int (*run)(void *argument), void *argument, struct stack *stack,

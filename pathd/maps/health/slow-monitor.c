@@ -24,8 +24,8 @@
 #define ROUND_GAP_FACTOR 10 /* that pause is also this much longer than a round with large reads */
 #define ROUND_SHARE_MS 10   /* all tests together start one round in this time at most */
 
-_Static_assert(POLICY_PATHS_MAX <= DSM_SLOW_PEERS_MAX, "all paths of a map can be peers");
-_Static_assert(DSM_SLOW_LARGE_BYTES <= TRANSFER_BUFFER_BYTES, "the large read fits its buffer");
+static_assert(POLICY_PATHS_MAX <= DSM_SLOW_PEERS_MAX, "all paths of a map can be peers");
+static_assert(DSM_SLOW_LARGE_BYTES <= TRANSFER_BUFFER_BYTES, "the large read fits its buffer");
 
 #define ENGINE_SAMPLE_MS 100
 #define MAPS_PER_SAMPLE 256 /* further busy maps alternate */

@@ -20,7 +20,7 @@
 
 #include "write-drain.h"
 
-_Static_assert(STORE_WWID_SIZE >= PLANE_NAME_MAX, "lun_map() writes to write_drain_lun.wwid");
+static_assert(STORE_WWID_SIZE >= PLANE_NAME_MAX, "lun_map() writes to write_drain_lun.wwid");
 
 /*
  * After a crash, only the LUN number is known. A path of any session to the target identifies the

@@ -25,9 +25,9 @@
 #define DRAIN_LOGIN_MS 25000U /* our limit: below the 30 s disk timeout of a virtual machine */
 #define DRAIN_TOTAL_MS 240000 /* our limit: it applies even if the target responds */
 
-_Static_assert(STORE_GROUP_UNKNOWN == DSM_DRAIN_GROUP_UNKNOWN &&
-		       STORE_GROUP_SEVERAL == DSM_DRAIN_GROUP_SEVERAL,
-	       "open-nexus records store dsm_drain.portal_group");
+static_assert(STORE_GROUP_UNKNOWN == DSM_DRAIN_GROUP_UNKNOWN &&
+		      STORE_GROUP_SEVERAL == DSM_DRAIN_GROUP_SEVERAL,
+	      "open-nexus records store dsm_drain.portal_group");
 
 /*
  * An unconfirmed write is resent no earlier than under iscsid and multipathd. They wait for the

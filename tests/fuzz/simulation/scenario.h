@@ -2,7 +2,6 @@
 /* The topology, the configuration and the faults that a seed selects. Times are virtual. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "pathd/plane.h"

@@ -2,7 +2,6 @@
 /* Scripted target for the login and discovery tests. It records the requests that it receives. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -19,7 +19,6 @@
 #include <sched.h>
 #include <semaphore.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/random.h>
@@ -42,8 +41,8 @@
 #define LOOPBACK_ROUNDS 3 /* the longest exchange without a system call: SYN, SYN-ACK, ACK */
 
 /* Each name must be in the list of --wrap options in meson.build. */
-#define WRAP(name, type)                               \
-	__typeof__(name) __real_##name, __wrap_##name; \
+#define WRAP(name, type)                           \
+	typeof(name) __real_##name, __wrap_##name; \
 	__attribute__((used)) type __wrap_##name
 
 struct thread {
@@ -58,7 +57,7 @@ struct thread {
 };
 
 static struct list threads;
-static __thread struct thread *self; /* NULL in a thread that runs freely */
+static thread_local struct thread *self; /* NULL in a thread that runs freely */
 static _Atomic uint64_t now_ns = START_NS;
 static uint64_t realtime_offset_ns;
 static uint64_t loop_timer_ns = NEVER; /* the next timer of the event loop; one loop at a time */

@@ -2,8 +2,6 @@
 /* Calls to pathd, with the error causes that select iscsiadm's exit status. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/fault.h"
 
 #include "lib/call.h"

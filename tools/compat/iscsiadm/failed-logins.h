@@ -7,8 +7,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
-
 struct record;
 
 /** adm_failed_login_add - note that the login of @node has met an outage. */

@@ -2,7 +2,6 @@
 /* The command line of iscsiadm(8), in any order and spelling that getopt_long() accepts. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/fault.h"

@@ -2,7 +2,6 @@
 /* The sessions of pathd and iscsid as iscsiadm(8) presents them, and the operations on them. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

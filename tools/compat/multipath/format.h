@@ -2,7 +2,6 @@
 /* Expands multipathd format strings, whose wildcards stand for fields of a map or path. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

@@ -2,7 +2,6 @@
 /* Prints maps with their path groups and paths, for `multipath -ll` and `show maps json`. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdio.h>
 
 struct multipath_map;

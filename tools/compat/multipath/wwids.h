@@ -2,8 +2,6 @@
 /* Maintains multipath-tools' wwids file, which pathd reads for the option find-multipaths. */
 #pragma once
 
-#include <stdbool.h>
-
 #include "base/fault.h"
 
 struct multipath_view;

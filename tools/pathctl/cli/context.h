@@ -2,7 +2,6 @@
 /* State and helpers shared by all subcommands: calls to the daemon, output and error messages. */
 #pragma once
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

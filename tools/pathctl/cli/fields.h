@@ -2,7 +2,6 @@
 /* Lookup of the fields of reply objects in the interface definition, org.pathd.varlink. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /**

@@ -2,7 +2,6 @@
 /* Tree output. Each line starts with a prefix that draws the branches of its ancestors. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct screen;

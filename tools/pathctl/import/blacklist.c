@@ -7,7 +7,6 @@
 #include "blacklist.h"
 
 #include <regex.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

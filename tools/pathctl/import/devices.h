@@ -2,8 +2,6 @@
 /* Converts the devices section of multipath-tools, including its built-in entries. */
 #pragma once
 
-#include <stdbool.h>
-
 struct conf;
 struct plan;
 

@@ -6,8 +6,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
-
 struct conf;
 struct plan;
 

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <regex.h>
-#include <stdbool.h>
 
 struct conf_entry;
 

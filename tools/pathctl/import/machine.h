@@ -3,7 +3,6 @@
 #pragma once
 
 #include <glob.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 /**

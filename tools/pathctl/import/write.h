@@ -2,7 +2,6 @@
 /* Writes the result of an import to /etc/pathd. */
 #pragma once
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/fault.h"

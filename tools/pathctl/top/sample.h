@@ -2,7 +2,6 @@
 /* One sample of `pathctl top`: a row for each map and path, with rates since the previous sample. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

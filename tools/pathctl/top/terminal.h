@@ -6,8 +6,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
-
 /** Results of terminal_read_key() other than characters. */
 enum terminal_key {
 	TERMINAL_TIMEOUT = 256,

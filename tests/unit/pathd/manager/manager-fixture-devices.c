@@ -15,12 +15,12 @@
 struct fake_devices devices;
 static int log_pipe[2];
 
-__typeof__(block_device_id) __wrap_block_device_id;
-__typeof__(block_file_system_id) __wrap_block_file_system_id;
-__typeof__(block_visit_lower) __wrap_block_visit_lower;
-__typeof__(disk_find_user) __wrap_disk_find_user;
-__typeof__(deleted_disk_has_user) __wrap_deleted_disk_has_user;
-__typeof__(lseek64) __wrap_lseek64, __real_lseek64;
+typeof(block_device_id) __wrap_block_device_id;
+typeof(block_file_system_id) __wrap_block_file_system_id;
+typeof(block_visit_lower) __wrap_block_visit_lower;
+typeof(disk_find_user) __wrap_disk_find_user;
+typeof(deleted_disk_has_user) __wrap_deleted_disk_has_user;
+typeof(lseek64) __wrap_lseek64, __real_lseek64;
 
 int64_t __wrap_block_device_id(const char *name)
 {

@@ -2,7 +2,6 @@
 /* Validate the manager's JSON output against org.pathd.varlink. */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct json_object;

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/resource.h>
 
 /** Makes all writes of this process to regular files fail, or succeed again. */

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -54,7 +53,7 @@ static int tear_down(void **state)
 /* Receives one message. Returns false if none is queued. */
 static bool receive(struct manager *manager)
 {
-	_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+	alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
 	struct iovec data = { manager->text, sizeof(manager->text) - 1 };
 	struct msghdr message = {
 		.msg_iov = &data,

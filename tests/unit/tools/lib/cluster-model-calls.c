@@ -70,7 +70,7 @@ static void run_process(void)
 
 static void create_context(size_t index)
 {
-	static _Alignas(16) char stacks[CALLS_MAX][STACK_BYTES];
+	static alignas(16) char stacks[CALLS_MAX][STACK_BYTES];
 	ucontext_t *context = &contexts[index];
 
 	getcontext(context);

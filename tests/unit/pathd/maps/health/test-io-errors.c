@@ -14,7 +14,7 @@
 
 static unsigned int key_checks;
 
-__typeof__(map_suspect_keys) __wrap_map_suspect_keys;
+typeof(map_suspect_keys) __wrap_map_suspect_keys;
 void __wrap_map_suspect_keys(struct map *map)
 {
 	key_checks++;

@@ -509,7 +509,7 @@ static bool has_all_paths(struct fixture *fixture)
 
 static void log_in_to_all_luns(struct fixture *fixture)
 {
-	_Static_assert(FIXTURE_LUNS > PLANE_UNACKED_LUNS_MAX, "the list of LUNs must overflow");
+	static_assert(FIXTURE_LUNS > PLANE_UNACKED_LUNS_MAX, "the list of LUNs must overflow");
 
 	for (size_t i = 0; i < FIXTURE_LUNS; i++)
 		fixture->luns[i] = (struct fixture_lun){ .present = true,
