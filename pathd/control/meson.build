@@ -1,12 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The control socket. The codec and the interface validation use no file descriptors, so that the fuzzer can
 # link them separately.
-interface_text = custom_target(
-  'interface-text.c',
-  input : '../../include/org.pathd.varlink',
-  output : 'interface-text.c',
-  command : [find_program('embed.sh'), '@INPUT@', '@OUTPUT@'],
-)
+interface_text = files('interface-text.c') # pathctl links this too
 
 varlink_lib = static_library(
   'varlink',
