@@ -185,7 +185,8 @@ static void secret_from_other_aes_implementation_is_unsealed(void **state)
 	const struct dir *dir = *state;
 	const struct secret_sealed sealed = {
 		.nonce = { 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11 },
-		.tag = "\xee\x1e\x2e\xf4\x6b\xd3\xcc\xd6\xce\xd8\x21\x92\x95\x5e\x29\x06",
+		.tag = { 0xee, 0x1e, 0x2e, 0xf4, 0x6b, 0xd3, 0xcc, 0xd6, 0xce, 0xd8, 0x21, 0x92,
+			 0x95, 0x5e, 0x29, 0x06 },
 		.bytes = "\x24\x6d\xa4\x69\xa0\x86\xb6\x36\xe5\x2e\xe5\xf8\xd4",
 		.length = 13,
 	};
