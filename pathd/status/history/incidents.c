@@ -487,7 +487,10 @@ static bool is_due(const struct incidents *incidents, const struct incident *inc
 	return !may_be_explained(incidents, incident);
 }
 
-/* After a repair, a session has no response or no route until its next login. */
+/*
+ * After a repair, a session has no response or no route until its next login. An interface that has
+ * just been enabled has no carrier yet.
+ */
 static bool hides_cause(const struct problem *now, const struct problem *before)
 {
 	if (!before->cause)
@@ -495,6 +498,8 @@ static bool hides_cause(const struct problem *now, const struct problem *before)
 	if (now->cause && now->cause->cause == CAUSE_FROM_ERRNO && now->code == ENETUNREACH)
 		return before->cause->cause == CAUSE_ADDRESS_REMOVED ||
 		       before->cause->cause == CAUSE_INTERFACE_DOWN;
+	if (now->cause && now->cause->cause == CAUSE_NO_CARRIER)
+		return before->cause->cause == CAUSE_INTERFACE_DOWN;
 	return problem_is_silence(now) && !problem_is_silence(before);
 }
 

@@ -633,6 +633,35 @@ static void diagnosis_keeps_the_most_maps_while_they_recover_in_turn(void **stat
 	incidents_clear(&incidents);
 }
 
+static void steps_of_enabling_an_interface_do_not_replace_the_diagnosis(void **state)
+{
+	static const struct incident_ops ops = { observe, ignore_change, free_data };
+	static const struct sample down = {
+		.json = PROBLEM("interface", "eth2", "'cause':'interface-down','sessions':[1,2]"),
+		.sessions_down = 2,
+	};
+	static const struct sample without_route = {
+		.json = PROBLEM("interface", "eth2",
+				"'cause':'no-network','code':101,'sessions':[1,2]"),
+		.sessions_down = 2,
+	};
+	const struct sample *const samples[] = { &down, &down, &no_carrier, &without_route };
+	struct incidents incidents = { .ops = &ops };
+	const struct incident *incident;
+	struct list problems;
+
+	list_init(&incidents.all);
+	list_init(&problems);
+	for (size_t i = 0; i < ARRAY_SIZE(samples); i++) {
+		list_append(&problems, &problem_of(samples[i])->node);
+		incidents_update(&incidents, &problems, START_MS + i * 2000);
+	}
+	assert_int_equal(list_count(&incidents.all), 1);
+	incident = list_first(&incidents.all, struct incident, node);
+	assert_int_equal(incident->diagnosis->cause->cause, CAUSE_INTERFACE_DOWN);
+	incidents_clear(&incidents);
+}
+
 static void marginal_path_belongs_to_the_incident_of_its_failures(void **state)
 {
 	static const struct incident_ops ops = { observe, ignore_change, free_data };
@@ -657,7 +686,9 @@ static void marginal_path_belongs_to_the_incident_of_its_failures(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 4] = {
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 5] = {
+		[ARRAY_SIZE(rows) +
+		 4] = cmocka_unit_test(steps_of_enabling_an_interface_do_not_replace_the_diagnosis),
 		[ARRAY_SIZE(rows) + 3] =
 			cmocka_unit_test(marginal_path_belongs_to_the_incident_of_its_failures),
 		[ARRAY_SIZE(rows) + 2] =
