@@ -34,7 +34,8 @@ doc_texts = executable(
   'doc-texts',
   files('cause-table.c', 'doc-texts.c', 'event-table.c', '../config/option-help.c', '../config/option-table.c'),
   policies_sources,
-  c_args : ['-D_GNU_SOURCE', '-Wno-unused-parameter'], # the project's arguments apply only to the host
+  # The project's arguments apply only to the host.
+  c_args : ['-std=gnu23', '-D_GNU_SOURCE', '-Wno-unused-parameter'],
   include_directories : daemon_includes,
   native : true,
 )
