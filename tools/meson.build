@@ -147,6 +147,7 @@ pathctl_lib = static_library(
     'pathctl/import/changeover.c',
     'pathctl/import/command.c',
     'pathctl/import/edited.c',
+    'pathctl/interface.c',
     'pathctl/top/plain.c',
     'pathctl/top/sample.c',
     'pathctl/top/share.c',
@@ -154,7 +155,6 @@ pathctl_lib = static_library(
     'pathctl/top/top.c',
     'pathctl/top/view.c',
   ),
-  interface_text,
   include_directories : include_directories('pathctl'),
   dependencies : pathctl_needs,
   c_args : '-DCHANGEOVER="@0@"'.format(

@@ -1,12 +1,9 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The control socket. The codec and the interface validation use no file descriptors, so that the fuzzer can
 # link them separately.
-interface_text = files('interface-text.c') # pathctl links this too
-
 varlink_lib = static_library(
   'varlink',
-  files('varlink-check.c', 'varlink-codec.c', 'varlink-idl.c'),
-  interface_text,
+  files('interface-text.c', 'varlink-check.c', 'varlink-codec.c', 'varlink-idl.c'),
   include_directories : include_dir,
   dependencies : json_dep,
   gnu_symbol_visibility : 'hidden',
