@@ -1,30 +1,25 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Tests 1024 maps with four paths each: creation, failure and recovery of a SCSI host that all of them use,
-# and adoption. Sixteen maps share each LUN, which device-mapper allows, so that mostly the cost of the maps
-# is measured. They do not all share one LUN, because each new map checks all holders of its disks.
+# Tests 1024 maps with four paths each: creation, failure and recovery of one path of each, and adoption.
+# The disks are those of null_blk, so that mostly the cost of the maps is measured.
 kernel_memory=1024
 . "$(dirname "$0")/../lib.sh" "$@"
 # shellcheck source=tests/kernel/maps.sh
 . "$kernel_lib/maps.sh"
 
-lun_count=64
+count=1024
 load_modules dm-multipath dm-round-robin
-scsi_debug add_host=4 max_luns=$lun_count vpd_use_hostno=0 dev_size_mb=64 delay=0
-hosts=(/sys/bus/pseudo/devices/adapter*/host*)
-wait_until 60 eval '[ $(ls /sys/block/sd*/dev | wc -l) = $((4 * lun_count)) ]'
-a=($(cat "${hosts[0]}"/target*/*/block/sd*/dev))
-b=($(cat "${hosts[1]}"/target*/*/block/sd*/dev))
-c=($(cat "${hosts[2]}"/target*/*/block/sd*/dev))
-d=($(cat "${hosts[3]}"/target*/*/block/sd*/dev))
-sectors=$(cat "/sys/dev/block/${a[0]}/size")
+modprobe null_blk nr_devices=$((4 * count)) hw_queue_depth=4 gb=1
+mapfile -t disks < <(cat /sys/block/nullb*/dev)
+equals "the kernel has four disks for each map" ${#disks[@]} $((4 * count)) || exit
+a=("${disks[@]:0:count}") b=("${disks[@]:count:count}") c=("${disks[@]:2*count:count}") d=("${disks[@]:3*count}")
+sectors=$(cat /sys/block/nullb0/size)
 # A queue of 2048 requests takes 1 MiB of kernel memory per map.
 echo 32 >/sys/module/dm_mod/parameters/dm_mq_queue_depth
-count=1024
 publish_all() {
 	local i u
 	for ((i = 1; i <= count; i++)); do
-		u=$((i % lun_count))
+		u=$((i - 1))
 		echo "publish $i lun$i wwid$i $sectors round-robin queue ${a[u]}/0 ${b[u]}/0 ${c[u]}/0 ${d[u]}/0"
 	done >&"$drive_in"
 }
@@ -73,7 +68,7 @@ within "CPU time for each idle map and second" $((($(cpu) - busy) * 100 / count)
 
 from=$(cpu)
 send_line "fail ${a[*]}"
-check "all 1024 paths of one SCSI host are failed" wait_state "F A A A" 30
+check "one path of each map is failed" wait_state "F A A A" 30
 echo "paths failed in $took ms" >&2
 nap 3
 within "CPU time to fail 1024 paths" $(($(cpu) - from)) 6000 ms
