@@ -32,6 +32,8 @@ def product_sources(build):
 
 def analyze(build, path, options):
     command = ["clang-22", "--analyze", "-o", "-", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={MAX_NODES}",
+               # cleanup() closes the streams, and the analyzer ignores that attribute.
+               "-Xclang", "-analyzer-disable-checker=unix.Stream",
                f"-I{SOURCE}/include", "-include", HERE / "analyzer-model.h", *options, path]
     result = subprocess.run(command, cwd=build, capture_output=True)
     if result.returncode != 0:
