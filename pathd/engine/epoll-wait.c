@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* epoll_pwait2() needs Linux 5.11 and glibc 2.35. Without it, poll the epoll descriptor. */
+/* epoll_pwait2() needs Linux 5.11. Without it, poll the epoll descriptor. */
 #include "epoll-wait.h"
 
 #include <errno.h>
@@ -10,11 +10,9 @@ int epoll_wait_precise(int fd, struct epoll_event *events, int max, const struct
 	struct pollfd ready = { .fd = fd, .events = POLLIN };
 	int count;
 
-#if __GLIBC_PREREQ(2, 35)
 	count = epoll_pwait2(fd, events, max, timeout, NULL);
 	if (count >= 0 || errno != ENOSYS)
 		return count;
-#endif
 	count = ppoll(&ready, 1, timeout, NULL);
 	return count <= 0 ? count : epoll_wait(fd, events, max, 0);
 }

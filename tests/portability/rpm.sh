@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Builds the RPMs from the tarball of "meson dist", as for RHEL 9, and compares them with the Debian packages.
+# Builds the RPMs from the tarball of "meson dist", as for RHEL 10, and compares them with the Debian packages.
 # It uses Debian's rpmbuild and libraries, so it checks neither the names in BuildRequires nor the installation.
 # Usage: rpm.sh PACKAGE-BUILD
 set -u
@@ -12,9 +12,9 @@ rpm=(--load "$source/tests/package/fedora.macros" --define "_topdir $work" --def
 
 requires_isal() { rpmspec "${rpm[@]}" "$@" -q --buildrequires "$source/packaging/pathd.spec" | grep -c isa-l; }
 equals "the build needs isa-l on Fedora" "$(requires_isal)" 1
-equals "the build does not need isa-l on RHEL" "$(requires_isal --define 'rhel 9')" 0
+equals "the build does not need isa-l on RHEL" "$(requires_isal --define 'rhel 10')" 0
 
-step "rpmbuild builds the packages" rpmbuild "${rpm[@]}" --define 'rhel 9' --nodeps -tb "$debian"/pathd-*.tar.xz || exit
+step "rpmbuild builds the packages" rpmbuild "${rpm[@]}" --define 'rhel 10' --nodeps -tb "$debian"/pathd-*.tar.xz || exit
 rpms=("$work"/RPMS/*/*.rpm)
 query() { rpm "${rpm[@]}" -qp "$@"; }
 

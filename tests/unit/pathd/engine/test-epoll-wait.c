@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* tests/portability/old-libraries.sh runs this with a glibc that lacks epoll_pwait2(). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
