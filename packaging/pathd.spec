@@ -341,7 +341,7 @@ fi
 %{_datadir}/cockpit/pathd/varlink.js
 
 %changelog
-* Tue Jan 05 2027 pathd maintainers <maintainers@pathd.invalid> - 0.5.0-1
+* Fri Jan 08 2027 pathd maintainers <maintainers@pathd.invalid> - 0.5.0-1
 - See CHANGELOG.md
 
 * Mon Jan 04 2027 pathd maintainers <maintainers@pathd.invalid> - 0.4.0-1
