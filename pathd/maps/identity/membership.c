@@ -38,6 +38,7 @@ void path_leave_map(struct path *path)
 	path_set_membership(path, PATH_UNDECIDED);
 	path->dsm.config = &path->nexus->manager->maps->path_config;
 	path->in_use = false;
+	path->was_usable = false;
 	path->group = POLICY_GROUP_NONE;
 }
 

@@ -636,6 +636,46 @@ static void alua_states_determine_path_groups(void **state)
 	assert_int_equal(paths_in_group(fixture, 0), 2);
 }
 
+static bool first_is_usable(struct fixture *fixture)
+{
+	const struct fixture_map *map = fixture_map(fixture, NULL);
+
+	return map && fixture_map_path(map, 1);
+}
+
+static bool only_first_is_unusable(struct fixture *fixture)
+{
+	return fixture_map(fixture, NULL) && map_has_three_paths(fixture) &&
+	       !first_is_usable(fixture);
+}
+
+static uint32_t group_of_first(struct fixture *fixture)
+{
+	return fixture_map_path(fixture_map(fixture, NULL), 1)->group;
+}
+
+static void manual_failback_skips_a_recovered_path_but_not_a_late_one(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->map.failback = POLICY_FAILBACK_MANUAL;
+	fixture->alua = true;
+	for (uint32_t session = 2; session <= 4; session++)
+		fixture->alua_states[session] = DSM_ALUA_NON_OPTIMIZED;
+	fixture->views[1].hidden_luns = 1;
+	fixture_log_in(fixture, NULL);
+	fixture_run(fixture, only_first_is_unusable);
+	fixture->views[1].hidden_luns = 0;
+	fixture_report_lun_change(fixture, 1);
+	fixture_run(fixture, has_four_live_paths);
+	assert_int_equal(group_of_first(fixture), 0);
+
+	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
+	fixture_run(fixture, only_first_is_unusable);
+	fixture_run(fixture, has_four_live_paths);
+	assert_int_equal(group_of_first(fixture), 1);
+}
+
 static bool map_is_ok(struct fixture *fixture)
 {
 	return status_of(fixture).maps_ok == 1;
@@ -1007,6 +1047,7 @@ int main(void)
 		ROW(long_lun_list_is_read_completely),
 		ROW(non_disk_luns_are_skipped),
 		ROW(alua_states_determine_path_groups),
+		ROW(manual_failback_skips_a_recovered_path_but_not_a_late_one),
 		ROW(map_with_standby_ports_is_ok),
 		ROW(takeover_without_a_unit_attention_is_found_quickly),
 		ROW(paths_to_non_owning_controller_are_standby),
