@@ -78,6 +78,9 @@ start_iscsid() {
 	iscsid_pid=$spawned
 	wait_until 10 grep -q ISCSIADM_ABSTRACT /proc/net/unix
 }
+log_in_node() { # TARGET PORTAL: creates a node record without discovery, and logs in with iscsiadm
+	iscsiadm -m node -T "$1" -p "$2" -o new && iscsiadm -m node -T "$1" -p "$2" --login
+}
 start_multipathd() { # [-]: with "-", reads multipath.conf from standard input instead of using that of $PEER
 	local fast_io_fail=1
 	mkdir -p /etc/multipath

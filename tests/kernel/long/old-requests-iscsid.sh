@@ -7,9 +7,6 @@ kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 needs iscsid
 
-log_in_with_iscsid() { # PORTAL
-	iscsiadm -m node -T "$iqn" -p "10.0.$1.2" -o new && iscsiadm -m node -T "$iqn" -p "10.0.$1.2" -l
-}
 lose_path_during_writes() { # NAME
 	fault black on 1
 	check "$1: the writes complete on the other path" fio --name=burst --filename="/dev/mapper/$map" \
@@ -26,7 +23,7 @@ lio_target "$iqn" 2 one
 start_iscsid
 start_pathd
 for portal in 1 2; do
-	check "iscsid logs in to portal $portal" log_in_with_iscsid $portal
+	check "iscsid logs in to portal $portal" log_in_node "$iqn" 10.0.$portal.2
 done
 check "a map with two paths is created" wait_map 2 60 || exit
 check "I/O uses the first path" ctl policy set "$map" failover --preferred 10.0.1.2

@@ -140,7 +140,7 @@ log_in_plain() {
 	if is_pathd; then
 		ctl login "$plain_iqn" --portal 10.0.1.2:3260 --no-discovery
 	else
-		iscsiadm -m node -T "$plain_iqn" -p 10.0.1.2 -o new && iscsiadm -m node -T "$plain_iqn" -l
+		log_in_node "$plain_iqn" 10.0.1.2
 	fi
 }
 find_plain_disk() { plain=$(readlink -e /dev/disk/by-path/*"$plain_iqn"-lun-[01]); }

@@ -5,9 +5,6 @@
 . "$(dirname "$0")/../lib.sh" "$@"
 
 PATH=$scenario_build/tools:$PATH
-log_in_to() { # TARGET PORTAL
-	iscsiadm -m node -T "$1" -p "$2" -o new && iscsiadm -m node -T "$1" -p "$2" --login
-}
 leftovers() { find /run/pathd/claimed /etc/iscsi/nodes /sys/class/iscsi_session -mindepth 1 2>/dev/null; }
 
 network 2
@@ -19,7 +16,7 @@ for volume in 1 2; do
 	truncate -s 16M /tmp/$volume.img
 	tgt_target 1 "$target" && tgt_lun 1 1 /tmp/$volume.img && tgt_open 1 || exit
 	for k in 1 2; do
-		check "volume $volume: login $k succeeds" log_in_to "$target" 10.0.$k.2
+		check "volume $volume: login $k succeeds" log_in_node "$target" 10.0.$k.2
 	done
 	check "volume $volume: a map is created" wait_map 2 60 || exit
 	settle
