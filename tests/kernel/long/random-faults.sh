@@ -191,13 +191,6 @@ expect_all_paths() { expect "the slow LUN has lost no path" has_all_paths; }
 expect_no_drop() { expect "no session was dropped" json_matches 0 'all(.sessions[]; .drops == 0)' ctl session list; }
 expect_maps() { expect "there are $1 maps" has_maps "$1"; } # N
 expect_no_marginal_path() { expect "no path is marginal" json_matches 0 'all(.paths[]; .state != "marginal")' ctl path list; }
-expect_second_incident() {
-	local rule="each incident follows from an injected fault"
-	expected_failure "a probe that times out before its connection does gives a plain disk a second incident" \
-		"path-failed; wait 0.0 s; disk sd[a-z]+: cannot read" \
-		equals "$rule" "$(sed -n "s/^not ok .*$rule: //p" "$work/rules.log")" ""
-	sed -i "/$rule/d" "$work/rules.log"
-}
 # Prints the CPU time of the running pathd and its predecessors, in units of 10 ms.
 daemon_ticks() {
 	local stat own
@@ -266,6 +259,7 @@ check "the load runs to its end" wait_until 30 test ! -e "$work/stop"
 ! is_pathd || ctl history >&2
 helper rules "$work" >"$work/rules.log"
 check "the log of the requests is checked" test $? = 0
-[ "$1" != plainscan ] || expect_second_incident
+[ "$1" != plainscan ] ||
+	check "the expected failure still occurs; otherwise remove SPLIT_INCIDENT from rules.py" grep -q ^xfail "$work/rules.log"
 cat "$work/rules.log"
 ! grep -q '^not ok' "$work/rules.log" || scenario_failed=yes

@@ -64,6 +64,11 @@ def plain_disk_loses_large_frames(rng, paths):
     return fault("mtu", 1, 5, 100)
 
 
+def last_path_loses_large_frames(rng, paths):
+    yield from fault("black", 2, 5, 100)
+    yield from fault("mtu", 1, 42, 20)
+
+
 def flapping_link(rng, paths):
     flapping = rng.choice(paths)
     for turn in range(6):
@@ -306,6 +311,7 @@ CASES = {
     "controller": ("separate", 2, [controller_without_lun]),
     "frames": ("separate", 2, [large_frames_lost]),
     "plain": ("separate", 2, [plain_disk_loses_large_frames]),
+    "plainmtu": ("tgt", 2, [last_path_loses_large_frames] * 2),
     "plain-restart": ("separate", 2, [restart_as_plain_disk_falls_silent, rescan_in_outage, crash_after_stall]),
     "adoption": ("separate", 2, [silence_before_adoption]),
     "plainscan": ("shared", 2, [rescan_as_connection_of_iscsid_falls_silent]),
