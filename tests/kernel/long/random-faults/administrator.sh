@@ -38,8 +38,15 @@ administer() { # ACTION K
 }
 set_read_only() { if [ "$1" = on ]; then blockdev --setro "/dev/$map_block"; else blockdev --setrw "/dev/$map_block"; fi; } # on|off
 
-# pathd does not rename an open map.
-restore_name() { ! dmsetup info other &>/dev/null || dmsetup --noudevsync rename other "${names[0]}"; }
+# pathd does not rename an open map, and keeps the name that the map has when pathd starts.
+has_kept_other_name() { is_pathd && ctl map show other &>/dev/null; }
+restore_name() {
+	if has_kept_other_name; then
+		expect "pathctl restores the name" ctl map rename other "${names[0]}"
+	elif dmsetup info other &>/dev/null; then
+		dmsetup --noudevsync rename other "${names[0]}"
+	fi
+}
 
 # The kinds of set_fault that an administrator causes. The daemon itself must recover from the first two.
 set_admin_fault() { # KIND on|off K
@@ -83,3 +90,12 @@ set_udev_rule() { # rename|reload on|off
 }
 has_one_repair_problem() { json_matches 0 '[.problems[].event] == ["map-load-failed"]' ctl status; }
 expect_repair_problem() { expect "the status has one problem for the repeated repairs" wait_until 15 has_one_repair_problem; }
+has_restarted_in_round() { tac "$work/faults.log" | sed /begin_round/q | grep -q ' restart '; }
+expect_rename_problem() {
+	if has_restarted_in_round; then
+		expect "the restarted pathd has kept the other name" has_kept_other_name
+		expect "the status is ok with that name" ctl status --check
+	else
+		expect_repair_problem
+	fi
+}

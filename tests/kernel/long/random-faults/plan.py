@@ -180,7 +180,7 @@ def administrator(rng, paths, actions=5, faults=2):
 def rule_undoes_repairs(rng, paths, change=None):
     change = change or rng.choice(["rename", "reload"])
     yield 0, f"set_udev_rule {change} on"
-    yield 80, "expect_repair_problem"
+    yield 80, "expect_rename_problem" if change == "rename" else "expect_repair_problem"
     if change == "rename":  # the rule's table would make a failed path active again
         yield from fault(rng.choice(NETWORK_FAULTS), rng.choice(paths), 100, 30)
     yield 140, f"set_udev_rule {change} off"
@@ -303,6 +303,16 @@ def rule_renames_map(rng, paths):
     return rule_undoes_repairs(rng, paths, "rename")
 
 
+def restart_with_renaming_rule(rng, paths):
+    yield from rule_renames_map(rng, paths)
+    yield 42, "restart clean"
+
+
+def restart_after_rename(rng, paths):
+    yield from fault("admin-rename", 1, 5, ADMIN_FAULTS["admin-rename"])
+    yield 7, "restart crash"
+
+
 # Known faults: the topology, the number of paths and the episodes, without other work.
 CASES = {
     "handover": ("alua", 4, [handover]),
@@ -322,6 +332,7 @@ CASES = {
     "slow-logins": ("shared", 4, [outage_after_slow_logins] * 2),
     "import": ("separate", 2, [migration, outage]),
     "administrator": ("separate", 2, [every_action, rule_renames_map]),
+    "renamed": ("shared", 2, [restart_with_renaming_rule, restart_after_rename]),
     "repairs": ("shared", 2, [rule_reloads_map]),
     "slow": ("shared", 2, [work_without_faults, slow_lun, brief_suspend]),
 }

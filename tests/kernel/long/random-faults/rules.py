@@ -149,6 +149,8 @@ class Run:
         elif command == "restart":
             self.restarts.append(at)
             self.crashes += [at] * (words == ["crash"])
+            for path in self.paths:  # pathd keeps the name that a map has when it starts
+                self.switch(at, "admin-rename", path, False)
         elif command == "begin_round":
             self.rounds.append(Round(at, None, *words, True))
         elif command == "end_round":
