@@ -260,6 +260,6 @@ check "the load runs to its end" wait_until 30 test ! -e "$work/stop"
 helper rules "$work" >"$work/rules.log"
 check "the log of the requests is checked" test $? = 0
 [ "$1" != plainscan ] ||
-	check "the expected failure still occurs; otherwise remove SPLIT_INCIDENT from rules.py" grep -q ^xfail "$work/rules.log"
+	check "the expected failure still occurs; otherwise remove EARLY_PROBE from rules.py" grep -q ^xfail "$work/rules.log"
 cat "$work/rules.log"
 ! grep -q '^not ok' "$work/rules.log" || scenario_failed=yes

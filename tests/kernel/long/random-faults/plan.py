@@ -69,6 +69,11 @@ def last_path_loses_large_frames(rng, paths):
     yield from fault("mtu", 1, 42, 20)
 
 
+def paths_lose_large_frames_in_turn(rng, paths):
+    for path in paths:
+        yield from fault("mtu", path, 1 + 4 * path, 60)
+
+
 def flapping_link(rng, paths):
     flapping = rng.choice(paths)
     for turn in range(6):
@@ -320,6 +325,7 @@ CASES = {
     "tuned": ("separate", 2, [late_lun]),
     "controller": ("separate", 2, [controller_without_lun]),
     "frames": ("separate", 2, [large_frames_lost]),
+    "mtu": ("gateways", 2, [paths_lose_large_frames_in_turn] * 2),
     "plain": ("separate", 2, [plain_disk_loses_large_frames]),
     "plainmtu": ("tgt", 2, [last_path_loses_large_frames] * 2),
     "plain-restart": ("separate", 2, [restart_as_plain_disk_falls_silent, rescan_in_outage, crash_after_stall]),

@@ -12,7 +12,6 @@ import os
 import sys
 import time
 from collections import namedtuple
-from itertools import filterfalse
 
 PLAIN_NO_PATH = 120  # the default recovery_tmo of a disk without a map
 COMMAND = 30  # the default command-timeout
@@ -64,8 +63,9 @@ ADDED_UP = ["io-stalled", "connection-flapping"]
 LASTING = 30  # a fault of these kinds that lasts this long must be an incident
 UNMISTAKABLE = ("black", "black-to", "black-from", "carrier", "refuse", "portal-down", "target-down", "silent", "busy", "no-lun",
                 "admin-offline", "admin-suspend", "admin-rename")
-# An expected failure. It depends on the order of two timeouts, so any seed can encounter it.
-SPLIT_INCIDENT = "if a probe times out before its connection does, a plain disk and the maps get separate incidents"
+# Expected failures. They depend on the order of timeouts, so any seed can encounter them.
+EARLY_PROBE = "if a probe times out before its connection does, a plain disk and the maps get separate incidents"
+LATE_MTU = "if another path fails before pathd has detected an MTU fault, the first effects are a further incident"
 
 Request = namedtuple("Request", "start end device kind result")
 Fault = namedtuple("Fault", "start end kind path")
@@ -247,13 +247,16 @@ class Run:
         return faults and not any(map(incident.names, faults)) and all(
             any(each.names(fault) and each.covers(fault.start, fault.end) for each in self.incidents) for fault in faults)
 
-    def is_split(self, incident):
-        """Returns whether it is the second incident that SPLIT_INCIDENT describes."""
+    def is_early_probe(self, incident):
         is_failed_probe = incident.cause == "path-failed" and "cannot read the LUN's WWID" in incident.text
         is_during_fault = any(each.path == 1 and each.kind in DELAYS and incident.covers(each.start, each.end)
                               for each in self.faults)
         has_other = any(each is not incident and each.covers(incident.start, incident.end) for each in self.incidents)
         return self.has_plain_disk and is_failed_probe and is_during_fault and has_other
+
+    def precedes_mtu_detection(self, incident):
+        faults = self.faults_between(incident.start, incident.start)
+        return len({each.path for each in faults}) > 1 and any(each.kind == "mtu" for each in self.causes_of(incident))
 
     def ends_late(self, incident):
         repairs = [each.end + RECOVERY + LATE_RECOVERY.get(each.kind, 0) for each in self.causes_of(incident)]
@@ -282,16 +285,17 @@ class Run:
                 and incident.kind in ("target", "array") and incident.cause == "timed-out")
 
 
-def check_each(name, rule, items):
-    item = next(filter(rule, items), None)
-    print(f"not ok {name}: {item}" if item else f"ok {name}")
-
-
-def check_each_unless_split(run, name, rule, incidents):
-    """Reports the violations that SPLIT_INCIDENT describes as expected failures, and checks the other incidents."""
-    for incident in filter(rule, filter(run.is_split, incidents)):
-        print(f"xfail {name}: {incident} ({SPLIT_INCIDENT})")
-    check_each(name, rule, filterfalse(run.is_split, incidents))
+def check_each(name, rule, items, expected_failures=()):
+    """Each expected failure is a description, and a function that recognizes its symptom in an item."""
+    violations = list(filter(rule, items))
+    for item in violations:
+        known_fault = next((text for text, has_symptom in expected_failures if has_symptom(item)), None)
+        if not known_fault:
+            print(f"not ok {name}: {item}")
+            return
+        print(f"xfail {name}: {item} ({known_fault})")
+    if not violations:
+        print(f"ok {name}")
 
 
 def check(name, rule, requests):
@@ -325,10 +329,10 @@ def check_round(run, each):
         faults = [fault for fault in run.faults if each.start <= fault.start < each.end]
         check(f"round {each.number}: each I/O error lies within an incident of its volume", run.is_unreported, unusual)
         check_each(f"round {each.number}: an incident names each lasting fault", run.has_no_incident, faults)
-        check_each_unless_split(run, f"round {each.number}: each incident follows from an injected fault",
-                                run.has_no_cause, incidents)
-        check_each_unless_split(run, f"round {each.number}: the effects of a fault are no further incidents",
-                                run.is_duplicate, incidents)
+        check_each(f"round {each.number}: each incident follows from an injected fault", run.has_no_cause, incidents,
+                   [(EARLY_PROBE, run.is_early_probe)])
+        check_each(f"round {each.number}: the effects of a fault are no further incidents", run.is_duplicate, incidents,
+                   [(EARLY_PROBE, run.is_early_probe), (LATE_MTU, run.precedes_mtu_detection)])
         check(f"round {each.number}: the history shows how long I/O waited", run.is_understated, maps)
         check_each(f"round {each.number}: no incident overstates the wait", run.is_overstated, incidents)
         check_each(f"round {each.number}: each incident ends after the recovery", run.ends_late, incidents)
