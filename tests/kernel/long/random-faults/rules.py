@@ -255,8 +255,10 @@ class Run:
         return self.has_plain_disk and is_failed_probe and is_during_fault and has_other
 
     def precedes_mtu_detection(self, incident):
-        faults = self.faults_between(incident.start, incident.start)
-        return len({each.path for each in faults}) > 1 and any(each.kind == "mtu" for each in self.causes_of(incident))
+        failed_paths = {each.path for each in self.faults_between(incident.start, incident.start)}
+        is_early = any(each.kind == "mtu" and incident.start < each.start + max(DELAYS["mtu"])
+                       for each in self.causes_of(incident))
+        return len(failed_paths) > 1 and is_early
 
     def ends_late(self, incident):
         repairs = [each.end + RECOVERY + LATE_RECOVERY.get(each.kind, 0) for each in self.causes_of(incident)]
