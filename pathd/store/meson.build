@@ -13,6 +13,7 @@ store_lib = static_library(
     'store-schema.c',
     'store-sql.c',
     'store-table.c',
+    'store-version-15.c',
     'store.c',
   ),
   include_directories : daemon_includes,

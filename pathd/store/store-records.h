@@ -20,6 +20,9 @@ int store_read_version(sqlite3 *database, struct fault *fault);
 int store_migrate(sqlite3 *database, int version, const struct machine *machine,
 		  struct fault *fault);
 
+/** store_convert_version_15 - convert the tables to version 16, inside the caller's transaction. */
+[[nodiscard]] int store_convert_version_15(sqlite3 *database, struct fault *fault);
+
 /** store_change_record - apply one change inside the caller's transaction. */
 int store_change_record(sqlite3 *database, const struct store_change *change, struct fault *fault);
 

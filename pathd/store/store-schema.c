@@ -2,7 +2,7 @@
 /*
  * Creates and upgrades the database. store-table.c describes the current form of the tables. Every
  * change to them needs a new VERSION, except for a new login option. A change to an existing table
- * also needs an entry in steps[].
+ * also needs an entry in steps[], and a new VERSION needs a dump in tests/unit/pathd/store/formats/.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -19,7 +19,7 @@
 #include "store-table.h"
 
 #define APPLICATION_ID 0x70617468 /* "path" */
-#define OLDEST_VERSION 16         /* of pathd 0.2.0, which an old initramfs can still contain */
+#define OLDEST_VERSION 15         /* of pathd 0.1.0 */
 #define VERSION 23
 
 /* machine and host identify the host that created the state directory: struct machine. */
@@ -108,21 +108,10 @@ static int make_node(sqlite3 *database, const struct machine *machine, struct fa
 /* Add the columns of login options that are newer than the database. An older pathd ignores them. */
 static int add_option_columns(sqlite3 *database, const char *table, struct fault *fault)
 {
-	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
-		const char *column = login_option_table[i].column;
-		int64_t count;
-		char sql[160];
-
-		snprintf(sql, sizeof(sql),
-			 "SELECT count(*) FROM pragma_table_info('%s') WHERE name = '%s'", table,
-			 column);
-		if (sql_number(database, sql, &count, fault) < 0)
+	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++)
+		if (sql_add_column(database, table, login_option_table[i].column, SQL_OPTION_TYPE,
+				   fault) < 0)
 			return fault->code;
-		snprintf(sql, sizeof(sql), "ALTER TABLE %s ADD COLUMN %s" SQL_OPTION_TYPE, table,
-			 column);
-		if (count == 0 && sql_execute(database, sql, fault) < 0)
-			return fault->code;
-	}
 	return 0;
 }
 
@@ -154,7 +143,7 @@ static int check_version(int64_t version, struct fault *fault)
 		return fault_set(
 			fault, -ENOTSUP,
 			"state database: schema version %lld is too old (minimum %d); start "
-			"pathd 0.2.0 once to upgrade it, and keep the file: it "
+			"pathd of commit 1704ef02 once to upgrade it, and keep the file: it "
 			"holds this host's ISIDs and fence state",
 			(long long)version, OLDEST_VERSION);
 	return 0;
@@ -213,6 +202,8 @@ static int write_schema(sqlite3 *database, int version, const struct machine *ma
 {
 	char pragmas[80];
 
+	if (version == 15 && store_convert_version_15(database, fault) < 0)
+		return fault_prefix(fault, "cannot upgrade from schema version 15");
 	for (const struct step *step = steps; step < steps + ARRAY_SIZE(steps); step++)
 		if (step->version > version && run_step(database, step, fault) < 0)
 			return fault_prefix(fault, "cannot upgrade from schema version %d",

@@ -86,6 +86,23 @@ int sql_number(sqlite3 *database, const char *text, int64_t *out, struct fault *
 	return 0;
 }
 
+int sql_add_column(sqlite3 *database, const char *table, const char *column, const char *type,
+		   struct fault *fault)
+{
+	char sql[SQL_MAX];
+	int64_t count;
+
+	sqlite3_snprintf(sizeof(sql), sql,
+			 "SELECT count(*) FROM pragma_table_info('%s') WHERE name = '%s'", table,
+			 column);
+	if (sql_number(database, sql, &count, fault) < 0)
+		return fault->code;
+	if (count > 0)
+		return 0;
+	sqlite3_snprintf(sizeof(sql), sql, "ALTER TABLE %s ADD COLUMN %s %s", table, column, type);
+	return sql_execute(database, sql, fault);
+}
+
 int sql_prepare(sqlite3 *database, const char *text, struct sql *out, struct fault *fault)
 {
 	*out = (struct sql){ 0 };

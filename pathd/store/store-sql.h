@@ -21,6 +21,10 @@ int sql_execute(sqlite3 *database, const char *sql, struct fault *fault);
 /** sql_number - run a query that returns one integer. */
 int sql_number(sqlite3 *database, const char *sql, int64_t *out, struct fault *fault);
 
+/** sql_add_column - add @column with the definition @type to @table, unless the table has it. */
+[[nodiscard]] int sql_add_column(sqlite3 *database, const char *table, const char *column,
+				 const char *type, struct fault *fault);
+
 /** A statement whose parameters are bound, or columns read, from left to right. Starts zeroed. */
 struct sql {
 	sqlite3_stmt *statement;

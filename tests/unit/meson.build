@@ -89,6 +89,7 @@ endforeach
 with_manager = [fixtures['manager'], virtual_time_dep]
 with_control = [fixtures['control'], virtual_time_dep]
 with_pathctl = [pathctl_dep, store_dep, threads_dep]
+formats_directory = '-DFORMATS_DIRECTORY="@0@"'.format(meson.current_source_dir() / 'pathd/store/formats')
 device_calls = ['block_device_id', 'block_file_system_id', 'block_visit_lower', 'deleted_disk_has_user', 'disk_find_user', 'lseek64']
 
 # The models are built without sanitizers, to fit as many runs as possible into a minute. The other test programs
@@ -285,8 +286,9 @@ unit_tests = {
   'pathd/store/test-inherit' : {'deps' : [store_dep]},
   'pathd/store/test-isids' : {'deps' : [store_dep]},
   'pathd/store/test-store' : {'deps' : [store_dep]},
+  'pathd/store/test-store-formats' : {'deps' : [store_dep], 'c_args' : formats_directory},
   'pathd/store/test-store-kill' : {'deps' : [store_dep]},
-  'pathd/store/test-store-upgrade' : {'deps' : [store_dep]},
+  'pathd/store/test-store-upgrade' : {'deps' : [store_dep], 'c_args' : formats_directory},
   'pathd/util/test-hash' : {'deps' : [manager_dep]},
   'pathd/util/test-log' : {
     'deps' : [threads_dep, declare_dependency(include_directories : daemon_includes)],

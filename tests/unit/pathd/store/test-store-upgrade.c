@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Tests the upgrade of a state database of pathd 0.2.0, and the refusal of older ones. Its reservation
- * tables are the same as those of 0.4.0.
+ * Tests the upgrade of rare records in the schema of pathd 0.2.0, and the refusal of schemas that are
+ * too old. The reservation tables of 0.2.0 are the same as those of 0.4.0. test-store-formats.c opens
+ * the records that each release has really written.
  */
 #include <errno.h>
 #include <setjmp.h>
@@ -18,7 +19,7 @@
 #include "base/fault.h"
 #include "host/machine.h"
 #include "store/store.h"
-#include "store-version-16.h"
+#include "database-file.h"
 
 #define NODE_KEY 0xff00000000000003
 #define OPTION_NAMES \
@@ -66,21 +67,6 @@ static const char rows_16[] =
 	"INSERT INTO fences VALUES ('3600', x'ff00000000000004', 1, 'node 3', 100, 200, 1, 2, 'text',"
 	"	zeroblob(392), zeroblob(392));"
 	"INSERT INTO rosters VALUES (0, '3600', 1, 6, zeroblob(256), zeroblob(128));";
-
-/*
- * Lists the columns, foreign keys and indexes. It omits the order and the defaults of the columns,
- * because pathd names every column in its statements. An INTEGER PRIMARY KEY is never NULL, whether
- * or not it is declared so.
- */
-static const char describe_schema[] =
-	"PRAGMA user_version; PRAGMA application_id;"
-	"SELECT t.name, c.name, c.type, c.\"notnull\" OR (c.pk AND c.name = 'id'), c.pk"
-	"	FROM sqlite_schema t, pragma_table_info(t.name) c ORDER BY 1, 2;"
-	"SELECT t.name, k.\"from\", k.\"table\", k.\"to\", k.on_update, k.on_delete"
-	"	FROM sqlite_schema t, pragma_foreign_key_list(t.name) k ORDER BY 1, 2;"
-	"SELECT t.name, i.name, c.seqno, c.name, i.\"unique\", i.origin"
-	"	FROM sqlite_schema t, pragma_index_list(t.name) i, pragma_index_info(i.name) c"
-	"	ORDER BY 1, 2, 3";
 /* clang-format on */
 
 static const struct machine this_machine = { "id-1", "0a0b0c0d" };
@@ -90,30 +76,6 @@ struct fixture {
 	struct store *store;
 	struct store_image image;
 };
-
-static int append_row(void *owner, int count, char **values, char **names)
-{
-	for (int i = 0; i < count; i++)
-		fprintf(owner, "%s%c", values[i] ?: "NULL", i + 1 < count ? ' ' : '\n');
-	return 0;
-}
-
-/* Returns the resulting rows as lines of text, which the caller frees. */
-static char *query(const char *state_dir, const char *sql)
-{
-	char path[64], *text;
-	size_t length;
-	FILE *rows = open_memstream(&text, &length);
-	sqlite3 *database;
-
-	snprintf(path, sizeof(path), "%s/pathd.db", state_dir);
-	assert_int_equal(sqlite3_open(path, &database), SQLITE_OK);
-	if (sqlite3_exec(database, sql, append_row, rows, NULL) != SQLITE_OK)
-		fail_msg("%s", sqlite3_errmsg(database));
-	sqlite3_close(database);
-	fclose(rows);
-	return text;
-}
 
 static void execute(const struct fixture *fixture, const char *sql)
 {
@@ -132,10 +94,14 @@ static void shell(const struct fixture *fixture, const char *command)
 static int set_up(void **state)
 {
 	struct fixture *fixture = calloc(1, sizeof(*fixture));
+	cleanup(freep) char *delete_rows = NULL;
 
 	strcpy(fixture->dir, "/tmp/pathd-test-XXXXXX");
 	assert_non_null(mkdtemp(fixture->dir));
-	execute(fixture, schema_16);
+	load_dump(fixture->dir, 16);
+	delete_rows = query(fixture->dir, "SELECT 'DELETE FROM ' || name || ';' FROM sqlite_schema "
+					  "WHERE type = 'table'");
+	execute(fixture, delete_rows);
 	execute(fixture, rows_16);
 	*state = fixture;
 	return 0;
@@ -316,16 +282,16 @@ static void failed_upgrade_changes_nothing(void **state)
 	upgrade_keeps_all_records(state);
 }
 
-static void version_15_is_refused_and_left_unchanged(void **state)
+static void version_14_is_refused_and_left_unchanged(void **state)
 {
 	struct fixture *fixture = *state;
 	struct fault fault = { 0 };
 
-	execute(fixture, "PRAGMA user_version = 15");
+	execute(fixture, "PRAGMA user_version = 14");
 	shell(fixture, "cp pathd.db pathd.db.copy");
 	assert_int_equal(store_check_version(fixture->dir, NULL), -ENOTSUP);
 	assert_int_equal(store_open(fixture->dir, &fixture->store, &fault), -ENOTSUP);
-	assert_non_null(strstr(fault.text, "version 15 is too old"));
+	assert_non_null(strstr(fault.text, "version 14 is too old"));
 	assert_non_null(strstr(fault.text, "fence state")); /* the hint is not truncated */
 	assert_int_equal(store_restore(fixture->dir, &fault), -ENOTSUP);
 	shell(fixture, "cmp pathd.db pathd.db.copy && test ! -e pathd.db.damaged");
@@ -482,7 +448,7 @@ int main(void)
 		WITH_VERSION_16(upgraded_records_are_deleted_with_their_map),
 		WITH_VERSION_16(step_is_skipped_if_its_table_is_newer_than_the_database),
 		WITH_VERSION_16(failed_upgrade_changes_nothing),
-		WITH_VERSION_16(version_15_is_refused_and_left_unchanged),
+		WITH_VERSION_16(version_14_is_refused_and_left_unchanged),
 		WITH_VERSION_16(backup_of_version_16_is_restored_and_upgraded),
 		WITH_VERSION_16(copied_database_adopts_no_key),
 	};
