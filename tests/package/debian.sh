@@ -189,24 +189,19 @@ upgrade_with_line() { # LINE: of [chap]
 		sh -c 'printf "[chap]\n$0\n" >/etc/pathd/conf.d/test.conf; exec "$@"' "$1" "${upgrade[@]}"
 }
 mkdir -p "$root/etc/pathd/conf.d"
-installed=$(in_root dpkg-query -W pathd)
-refused "an upgrade that could not start is refused" 'Cannot upgrade pathd' 1 upgrade_with_line 'required = true'
-equals "the refused upgrade has unpacked nothing" "$(in_root dpkg-query -W pathd)" "$installed"
-equals "the refused upgrade does not restart the service" "$(grep -E 'start|stop' "$root/calls" | grep -v pr-helper)" ""
+succeeds_with "an upgrade with a line that prevents the start reports it" 'would fail to start' upgrade_with_line 'required = true'
+equals "it does not restart the service" "$(grep -E 'start|stop' "$root/calls" | grep -v pr-helper)" ""
 rm "$root/etc/pathd/conf.d/test.conf"
-stub pathd <<<'echo "pathd: warning: join=verified: this value is deprecated"'
-refused "an upgrade is refused if 0.4.0 warns about a protective line" 'might not start' 1 in_root "${upgrade[@]}"
-stub pathd <<<'echo "pathd 0.3.0"'
-refused "an upgrade from 0.3.0 is refused" 'to 0.4.0 first' 1 in_root "${upgrade[@]}"
+installed=$(in_root dpkg-query -W pathd)
+another_version
+stub pathd <<<'echo "pathd 0.4.0"'
+refused "an upgrade from 0.4.0 is refused" 'to 0.5.0 first' 1 in_root "${upgrade[@]}"
+equals "the refused upgrade has unpacked nothing" "$(in_root dpkg-query -W pathd)" "$installed"
 rm "$root/usr/local/bin/pathd"
-succeeds_with "an upgrade with a line that pathd skips succeeds" allow-long-secret upgrade_with_line 'allow-long-secret = yes'
+succeeds_with "an upgrade with a line that pathd skips succeeds" no-such-option upgrade_with_line 'no-such-option = yes'
 equals "it restarts the service" "$(grep -E 'start|stop' "$root/calls" | grep -v pr-helper)" "try-restart pathd.service"
 rm "$root/etc/pathd/conf.d/test.conf"
 check "upgrades preserve local changes to pathd.conf" grep -q '^# mine' "$root/etc/pathd/pathd.conf"
-
-claim_rules_after() { in_root /var/lib/dpkg/info/pathd.prerm upgrade "$1" && find "$root/lib/udev/" -name '*-dm-claim-*' | wc -l; } # VERSION
-equals "an upgrade keeps the udev rules that clear DM_UUID" "$(claim_rules_after 9.9)" 2
-equals "a downgrade to 0.4.0 removes them before it unpacks the other rules" "$(claim_rules_after 0.4.0)" 0
 
 refused "removal fails while maps are in use" 'maps are in use' 1 \
 	with_running_daemon 's/"clients": 0/"clients": 1/' dpkg -r pathd-cluster pathd

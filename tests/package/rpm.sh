@@ -28,7 +28,10 @@ refusals() { # FILE: print the code that refuses to remove the package, includin
 }
 check "the spec file checks for maps in use before removal" [ -n "$(refusals "$spec")" ]
 equals "the removal check matches debian/pathd.prerm" "$(refusals "$spec")" "$(refusals "$source/debian/pathd.prerm")"
-upgrade_check() { sed -nE '/^check_upgrade\(\)/,/^}/{s/^\s*//; /^#/d; p}' "$1"; } # FILE
-check "the spec file checks the host before an upgrade" grep -q 'check_upgrade || exit 1' "$work/spec"
-equals "the upgrade check matches debian/pathd.preinst" "$(upgrade_check "$work/spec")" "$(upgrade_check "$source/debian/pathd.preinst")"
+after_version() { # VERSION: runs %pre as for an upgrade
+	mkdir -p "$work/bin" && printf '#!/bin/sh\necho pathd %s\n' "$1" >"$work/bin/pathd" && chmod +x "$work/bin/pathd"
+	PATH=$work/bin:$PATH sh -c "$(sed -n '/^%pre$/,/^%/{/^%/!p}' "$work/spec")" pre 2
+}
+refused "an upgrade from 0.4.0 is refused" 'to 0.5.0 first' 1 after_version 0.4.0
+for version in 0.5.0 0.10.0; do check "an upgrade from $version is accepted" after_version $version; done
 [ -z "${scenario_failed:-}" ]

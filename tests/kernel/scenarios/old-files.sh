@@ -58,8 +58,6 @@ mv /usr/sbin/multipath.original "$work" # the saved table of products remains
 generated=$(stat -c %i /etc/pathd/conf.d/00-import.conf)
 echo '# a comment' >>$conf
 equals "a comment causes no conversion" "$(multipathd reconfigure) $(stat -c %i /etc/pathd/conf.d/00-import.conf)" "ok $generated"
-echo "1 2 $(</etc/pathd/import/multipath-digest)" >/var/lib/pathd/old-files && rm /etc/pathd/import/multipath-digest
-equals "nor does an upgrade from 0.4.0" "$(multipathd reconfigure) $(stat -c %i /etc/pathd/conf.d/00-import.conf)" "ok $generated"
 
 exec {user}<"/dev/mapper/$(name_of a1)"
 set_for_map a1 'alias first' && set_for_map a2 'alias second'

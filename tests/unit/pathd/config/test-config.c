@@ -127,17 +127,6 @@ static const struct row rows[] = {
 	  "node-id=0: must be 1 to 65535 or empty, test.conf:2" },
 	{ "54: a node ID above the maximum is rejected", "[reservation]\nnode-id = 65536\n",
 	  "node-id=65536: must be 1 to 65535 or empty, test.conf:2" },
-	{ "the obsolete option use names its replacement", "[reservation]\nuse = yes\n",
-	  "use: obsolete, so remove the line; `pathctl pr join MAP` makes a LUN a cluster disk, test.conf:2" },
-	{ "so does arbiter", "[reservation]\narbiter = 36\n",
-	  "arbiter: obsolete, so remove the line; fences need no arbiter; run `pathctl pr join MAP` on each node, test.conf:2" },
-	{ "so does abort", "[reservation]\nabort = none\n",
-	  "abort: obsolete, so remove the line; a fence always aborts the node's commands, or resets the LUN, test.conf:2" },
-	{ "so does optional-for-fencing", "[reservation]\noptional-for-fencing = 36\n",
-	  "optional-for-fencing: obsolete, so remove the line; a fence needs all cluster disks, so add power fencing or sbd, test.conf:2" },
-	{ "obsolete quirks are accepted",
-	  "[map]\nquirks = preempt-keeps-sender, preempt-keeps-holder, preempt-reports-clear, access-by-name\n",
-	  NULL },
 	{ "a single-nexus reservation type is rejected", "[reservation]\ntype = write-exclusive\n",
 	  "type=write-exclusive: must be auto, write-exclusive-registrants, "
 	  "exclusive-access-registrants, write-exclusive-all-registrants or "

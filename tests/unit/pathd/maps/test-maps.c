@@ -583,9 +583,6 @@ static void non_disk_luns_are_skipped(void **state)
 	assert_int_equal(sessions_with_skipped_luns(fixture), 4);
 	assert_string_equal(fixture_session_field(fixture, 1, "skipped_luns"),
 			    "LUN 1: EXAMPLE Universal Xport, a management LUN; LUN 2: enclosure");
-	/* the name in 0.1.0 */
-	assert_string_equal(fixture_session_field(fixture, 1, "skipped_luns"),
-			    "LUN 1: EXAMPLE Universal Xport, a management LUN; LUN 2: enclosure");
 	commands = fixture->commands;
 	while (fixture->commands < commands + 50) /* several scans */
 		assert_true(sd_event_run(fixture->event, 1000000) >= 0);

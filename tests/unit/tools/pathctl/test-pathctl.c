@@ -200,10 +200,7 @@ static const struct call_row call_rows[] = {
 	{ "lun detach --map-only data --force",
 	  CALL("RemoveMap", "\"map\":\"data\",\"force\":true") },
 	{ "map list --absent", BARE("ListAbsentMaps") },
-	/* former names from 0.1.0 */
 	{ "--timeout 5s map list --absent --names", BARE("ListAbsentMaps") },
-	{ "map purge mpath7 --force", CALL("PurgeMap", "\"map\":\"mpath7\",\"force\":true") },
-	/* current names */
 	{ "map accept data 36", CALL("AcceptMap", "\"map\":\"data\",\"wwid\":\"36\"") },
 	{ "map purge mpath7", CALL("PurgeMap", "\"map\":\"mpath7\"") },
 	{ "map purge mpath7 --force", CALL("PurgeMap", "\"map\":\"mpath7\",\"force\":true") },
@@ -278,8 +275,6 @@ struct exit_row {
 #define STATES(first, second)                                                         \
 	"{\"parameters\":{\"reservations\":[{\"map\":\"a\",\"state\":\"" first "\"}," \
 	"{\"map\":\"b\",\"state\":\"" second "\",\"reason\":\"why\"}]}}\0"
-#define REMOVED(word, hint) \
-	"pathctl: '" word "' has been removed from `pathctl pr`\nhint: " hint "\n"
 
 #define SCSI(status, sense, data) \
 	"{\"parameters\":{\"status\":" status ",\"sense\":\"" sense "\",\"data\":\"" data "\"}}\0"
@@ -329,18 +324,6 @@ static const struct exit_row exit_rows[] = {
 	{ "a node that must reboot has status 3", "pr verify --quick",
 	  "{\"parameters\":{\"reboot_reason\":\"r\"}}\0", STATUS_FENCED, "",
 	  "pathctl: r\nhint: after the reboot, run `pathctl pr unfence`\n" },
-	{ "pr fences names its replacement", "pr fences", NULL, STATUS_USAGE, "",
-	  REMOVED("fences", "the journal has each fence; `pathctl pr status` shows the keys") },
-	{ "so does pr retire", "pr retire a", NULL, STATUS_USAGE, "",
-	  REMOVED("retire", "use `pathctl pr leave MAP`") },
-	{ "so does pr reserve", "pr reserve a", NULL, STATUS_USAGE, "",
-	  REMOVED("reserve", "`pathctl pr unfence` reserves without waiting for other nodes") },
-	{ "so does pr release", "pr release a", NULL, STATUS_USAGE, "",
-	  REMOVED("release", "use `pathctl pr leave MAP` on every node") },
-	{ "so does pr rekey", "pr rekey --all", NULL, STATUS_USAGE, "",
-	  REMOVED("rekey", "run `pathctl pr leave --all`, change the IDs, and join again") },
-	{ "so does --arbiter", "pr join a --arbiter", NULL, STATUS_USAGE, "",
-	  REMOVED("--arbiter", "fences need no arbiter; run `pathctl pr join MAP` on every node") },
 	{ "a node with its ids", "node show",
 	  "{\"parameters\":{\"name\":\"iqn.a\",\"cluster_id\":\"aabbccccbbaa\",\"key\":\"\"}}\0",
 	  STATUS_DONE,

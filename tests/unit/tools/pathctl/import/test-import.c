@@ -581,14 +581,12 @@ static void assert_login_imported(const char *root, const char *secret)
 		assert_int_not_equal(plan.lines[i].outcome, PLAN_NOT_IMPORTED);
 }
 
-static void removed_chap_option_of_an_earlier_import_is_dropped(void **state)
+static void chap_option_of_an_earlier_import_is_kept(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 
-	put_file(*state, "etc/pathd/conf.d/00-import.conf",
-		 "\n[chap]\nallow-long-secret = yes\nallow-none = yes\n");
+	put_file(*state, "etc/pathd/conf.d/00-import.conf", "\n[chap]\nallow-none = yes\n");
 	import_keep_chap_options(&plan, *state);
-	assert_null(plan_get(&plan, "chap", "allow-long-secret"));
 	assert_string_equal(plan_get(&plan, "chap", "allow-none"), "yes");
 }
 
@@ -1478,7 +1476,7 @@ int main(void)
 		TEST(secrets_are_written_to_separate_files),
 		TEST(differing_portal_credentials_are_reported),
 		TEST(manual_node_is_imported_only_if_logged_in),
-		TEST(removed_chap_option_of_an_earlier_import_is_dropped),
+		TEST(chap_option_of_an_earlier_import_is_kept),
 		TEST(running_session_supplies_missing_login_and_secret),
 		TEST(session_from_an_initramfs_becomes_persistent),
 		TEST(record_of_running_session_takes_precedence),
