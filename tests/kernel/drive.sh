@@ -35,7 +35,7 @@ writes() { dd if=/dev/zero "of=/dev/$1" bs=4k count="${2:-64}" oflag=direct 2>/d
 start_reader() { # four continuous readers, rate-limited to leave CPU time
 	local before now
 	read -r before _ <"/sys/block/$disk/stat"
-	fio --name=reader --filename="/dev/$disk" --rw=randread --bs=4k --direct=1 --ioengine=psync \
+	"${paced_fio[@]}" --name=reader --filename="/dev/$disk" --rw=randread --bs=4k --direct=1 --ioengine=psync \
 		--numjobs=4 --thread --rate_iops=100 --time_based --runtime=600 --ignore_error=EIO \
 		>"$work/reader.log" 2>&1 &
 	reader=$!

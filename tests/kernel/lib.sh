@@ -17,6 +17,8 @@ work=$PATHD_GUEST_WORK
 scenario_build=$PATHD_TEST_BUILD/release
 # shellcheck source=tests/lib/checks.sh
 . "$PATHD_SOURCE/tests/lib/checks.sh"
+# shellcheck source=tests/lib/poll.sh
+. "$PATHD_SOURCE/tests/lib/poll.sh"
 # shellcheck source=tests/lib/pathctl.sh
 . "$PATHD_SOURCE/tests/lib/pathctl.sh"
 # shellcheck source=tests/lib/daemon.sh
@@ -49,10 +51,12 @@ uptime_ms() {
 }
 wait_until() { # SECONDS COMMAND…: true when the command succeeded within that time
 	local end=$((${EPOCHREALTIME/[.,]/} + $1 * checks_timeout_factor * 1000000))
+	local poll_began poll_pause
 	shift
-	until "$@" >/dev/null 2>&1; do
+	until poll_began=$EPOCHREALTIME && "$@" >/dev/null 2>&1; do
 		[ "${EPOCHREALTIME/[.,]/}" -lt $end ] || { echo "timed out waiting for: $*" >&2; return 1; }
-		nap 0.1 # polling also uses the guest's only CPU
+		choose_poll_pause "$poll_began" 100
+		nap "$poll_pause"
 	done
 	return 0 # not the status of nap
 }
@@ -155,10 +159,12 @@ session_states() { # prints, for example, "LOGGED_IN FAILED"
 
 # ---- traffic ----
 
+paced_fio=(env "LD_PRELOAD=$scenario_build/tests/targets/no-spin.so" fio) # for jobs with a limited rate
+
 # start_traffic SECONDS [FIO-OPTION…]: starts verified reads and writes on the map in the background;
 # end_traffic waits for them. Each job has one outstanding I/O. With more, fio waits for all of them before
-# it checks its rate again, so one stuck I/O would hide the others. Each job runs at $traffic_iops. The
-# default of 40 uses most of a guest's CPU on a busy host and delays everything else.
+# it checks its rate again, so one stuck I/O would hide the others. Each job runs at $traffic_iops. If a
+# slow guest cannot reach that rate, fio never pauses, and its eight jobs leave little CPU time for the scenario.
 start_traffic() {
 	local seconds=$1
 	shift
@@ -182,18 +188,18 @@ start_traffic() {
 	verify=crc32c
 	verify_backlog=64
 	verify_fatal=1
-	rate_iops=${traffic_iops:-40}
+	rate_iops=${traffic_iops:-20}
 	write_lat_log=$work/verified
 	[mixed]
 	rw=randrw
 	numjobs=4
 	offset=32M
 	size=16M
-	rate_iops=$((${traffic_iops:-40} / 2)),$((${traffic_iops:-40} / 2))
+	rate_iops=$((${traffic_iops:-20} / 2)),$((${traffic_iops:-20} / 2))
 	write_lat_log=$work/mixed
 	JOBS
 	rm -f "$work"/*_[cs]lat*.log "$work"/*_lat*.log "$work/fio.json"
-	(cd "$work" && exec fio --output-format=json --output=fio.json traffic.conf) >"$work/fio.log" 2>&1 &
+	(cd "$work" && exec "${paced_fio[@]}" --output-format=json --output=fio.json traffic.conf) >"$work/fio.log" 2>&1 &
 	fio_pid=$!
 	traffic_from=$(epoch_ms)
 	mark_traffic

@@ -2,7 +2,7 @@
 # Functions shared by the scenarios, which run pathd against real targets and query it. A scenario starts with:
 #   . "$(dirname "$0")/../scenarios/lib.sh" "$1"     # BUILD
 # It prints "ok NAME", "not ok NAME: reason" or "skip NAME: missing requirement" for each check.
-scenario_build=${1:?"usage: SCENARIO BUILD"}
+scenario_build=$(realpath "${1:?"usage: SCENARIO BUILD"}") || exit
 # shellcheck source=tests/targets/targets.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../targets/targets.sh" "$scenario_build"
 # shellcheck source=tests/lib/checks.sh
@@ -13,6 +13,7 @@ scenario_build=${1:?"usage: SCENARIO BUILD"}
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/daemon.sh"
 nap() { sleep "$1"; }
 pathd_options=()
+paced_fio=(env "LD_PRELOAD=$targets_bin/no-spin.so" fio) # for jobs with a limited rate
 targets_begin
 trap scenario_end EXIT
 iqn=iqn.2026-01.org.example:test
@@ -91,7 +92,7 @@ start_traffic() {
 run_traffic() { # run the jobs in traffic.fio
 	mark_traffic
 	rm -f "$work"/*_clat*.log "$work/fio.json"
-	(cd "$work" && exec fio --output-format=json --output=fio.json traffic.fio) >"$work/fio.log" 2>&1 &
+	(cd "$work" && exec "${paced_fio[@]}" --output-format=json --output=fio.json traffic.fio) >"$work/fio.log" 2>&1 &
 	fio_pid=$!
 	targets_pids+=("$fio_pid")
 	wait_until 5 traffic_runs || { cat "$work/fio.log"; return 1; }

@@ -13,7 +13,7 @@ second() { ctl path list --json | jq -r ".paths[] | select(.portal == \"127.0.0.
 second_is() { [ "$(second state)" = "$1" ]; } # STATE
 second_has_read() { [ "$(second stats.reads)" -gt "$1" ]; } # COUNT
 
-spawn fio.log fio --name=reads --thread --ioengine=nbd --uri="$(uri "$map")" --rw=randread --bs=4k --size=16M \
+spawn fio.log "${paced_fio[@]}" --name=reads --thread --ioengine=nbd --uri="$(uri "$map")" --rw=randread --bs=4k --size=16M \
 	--iodepth=16 --rate_iops=1000 --time_based --runtime=600
 check "the second path handles I/O" wait_until 10 second_has_read 0
 proxy p1 delay 50 >/dev/null

@@ -33,7 +33,7 @@ long=a-name-tha~-its-column
 check "a long name keeps its start and its end" eventually maps_are $long mpath0 mpath2
 check "all columns fit into 80 characters" shows '^MAP/PATH +STATE, SHARE +IOPS +READ +WRITE +LATENCY +FLIGHT +HELD +ERRORS$'
 
-spawn fio.log fio --name=reads --thread --ioengine=nbd --uri="$(uri mpath2)" --rw=randread --bs=4k --size=16M \
+spawn fio.log "${paced_fio[@]}" --name=reads --thread --ioengine=nbd --uri="$(uri mpath2)" --rw=randread --bs=4k --size=16M \
 	--iodepth=4 --rate_iops=200 --time_based --runtime=600
 check "a busy map shows IOPS, throughput and latency" shows '^mpath2 +ok +[1-9][0-9]* +[0-9.]+[KM] +0 +[0-9.]+ms +[0-9]+ +0 +0$'
 press i

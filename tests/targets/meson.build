@@ -19,3 +19,9 @@ fault_proxy = executable(
   files('proxy/control.c', 'proxy/faults.c', 'proxy/main.c', 'proxy/pair.c'),
 )
 slow_disk = shared_module('slow-disk', files('slow-disk.c'), name_prefix : '')
+shared_module(
+  'no-spin',
+  files('no-spin.c'),
+  name_prefix : '',
+  override_options : ['b_sanitize=none', 'b_coverage=false'],
+)

@@ -18,6 +18,8 @@
 targets_build=${1:?"targets.sh requires the build directory as its argument"}
 targets_bin=$targets_build/tests/targets
 targets_source=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+# shellcheck source=tests/lib/poll.sh
+. "$targets_source/../lib/poll.sh"
 targets_pids=()
 targets_reserved=()
 targets_reservations=/tmp/pathd-test-ports
@@ -77,12 +79,12 @@ end_spawned() { # PID [SIGNAL]
 # soon as its condition holds, so the factor only slows down failing tests.
 targets_timeout_factor=${PATHD_TEST_TIMEOUT_FACTOR:-10}
 wait_until() { # SECONDS COMMAND…: retry COMMAND until it succeeds; fail on timeout
-	local end=$((SECONDS + $1 * targets_timeout_factor + 1)) polls=0
+	local end=$((SECONDS + $1 * targets_timeout_factor + 1)) polls=0 poll_began poll_pause
 	shift
-	until "$@" >/dev/null 2>&1; do
+	until poll_began=$EPOCHREALTIME && "$@" >/dev/null 2>&1; do
 		[ $SECONDS -lt $end ] || { echo "timed out waiting for: $*" >&2; return 1; }
-		# Most commands start pathctl and jq, so a long wait at a short interval would occupy a core.
-		if ((++polls <= 3)); then sleep 0.02; else sleep 0.1; fi
+		choose_poll_pause "$poll_began" $((++polls <= 3 ? 20 : 100))
+		sleep "$poll_pause"
 	done
 }
 

@@ -77,7 +77,6 @@ equals "what-if finds the interface of an iSER session" "$(ctl what-if i1 --json
 equals "doctor gives no advice that is only for pathd's sessions" \
 	"$(ctl doctor --all | grep -cE 'adopt = all|reinstate-timeout|mask --now iscsid')" 0
 
-traffic_iops=20
 start_traffic 900 || { not_ok "traffic starts" "$(tail -1 "$work/fio.log")"; exit 1; }
 refused "a logout is refused while the map is in use" "last path" 1 ctl logout "$iqn"
 cut 1 fails || exit

@@ -5,7 +5,6 @@
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 
-traffic_iops=20
 network 2
 start_udev
 lio_disk one 64

@@ -6,7 +6,6 @@
 . "$kernel_lib/reservations.sh"
 . "$kernel_lib/caller-key.sh"
 
-traffic_iops=20
 degradations() { ctl events --past --json | grep -c '"degraded"'; }
 alua() { echo "$2" >"$lio/core/fileio_0/one/alua/g$(($1 % 2))/alua_access_state"; } # PATH STATE
 start_two_hosts alua

@@ -8,7 +8,6 @@
 kills=${1:-15} seed=${2:-${PATHD_TEST_SEED:-20260101}}
 
 # On a busy host, more I/O would starve the restarting daemon.
-traffic_iops=20
 
 network 2
 start_udev

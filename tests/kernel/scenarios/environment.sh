@@ -71,7 +71,6 @@ check "login succeeds" log_in 2
 check "a map with two paths is created" wait_map 2 30
 equals "two kernel sessions are logged in" "$(session_states)" "LOGGED_IN LOGGED_IN"
 equals "each session has one disk" "$(disks_of | wc -w)" 2
-traffic_iops=20
 check "background I/O starts" start_traffic 600
 local_port() { grep ' 0201000A:0CBC 01 ' /proc/net/tcp | awk '{ print $2 }'; } # of the connection to 10.0.1.2
 before=$(local_port)

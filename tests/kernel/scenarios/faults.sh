@@ -10,7 +10,6 @@ case $PEER in
 debian) silent_limit=30000 ;;
 *) silent_limit=8000 ;;
 esac
-traffic_iops=20
 network 4
 start_udev
 lio_disk one 64

@@ -10,7 +10,7 @@ load_modules sch_netem
 # Each block always contains its own offset. There are enough blocks that a corrupted one is unlikely to be
 # overwritten before it is verified.
 fio_with_offsets() { # FILE FIO-OPTION…
-	fio --name=places --filename="$1" --size=64M --bs=4k --ioengine=psync --thread \
+	"${paced_fio[@]}" --name=places --filename="$1" --size=64M --bs=4k --ioengine=psync --thread \
 		--verify=pattern --verify_pattern=%o --verify_fatal=1 "${@:2}"
 }
 check "each block is initialized with its offset" fio_with_offsets /tmp/disk.img --rw=write --do_verify=0

@@ -13,7 +13,6 @@ nothing_left() { # WHEN
 	check "$1: no map is left" wait_until 10 eval '[ "$(dmsetup ls)" = "No devices found" ]'
 }
 
-traffic_iops=20
 network 8
 start_udev
 lio_disk one 64

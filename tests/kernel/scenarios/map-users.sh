@@ -57,7 +57,7 @@ rate_iops=100
 time_based=1
 runtime=8
 JOBS
-(cd "$work" && exec fio --output=files.log files.conf) >"$work/fio.log" 2>&1 &
+(cd "$work" && exec "${paced_fio[@]}" --output=files.log files.conf) >"$work/fio.log" 2>&1 &
 writer=$!
 nap 2
 fault refuse on 1

@@ -4,7 +4,6 @@
 # soon after the first path recovers. Also tests target restarts and portals that change address.
 . "$(dirname "$0")/../lib.sh" "$@"
 
-traffic_iops=20
 network 2
 start_udev
 lio_disk one 64

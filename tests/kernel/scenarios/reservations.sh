@@ -7,7 +7,6 @@ kernel_virtual_time=yes
 . "$kernel_lib/reservations.sh"
 reservation=yes
 
-traffic_iops=20
 network 2
 start_udev
 lio_disk one 64
