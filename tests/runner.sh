@@ -83,6 +83,32 @@ equals "--all selects the same tests on every day" "$(selected_on_day 0 --all)" 
 equals "--daily selects another part of the long tier on each day" \
 	"$(selected_on_day 0 --daily), $(selected_on_day 1 --daily)" "long/broken/crashes, long/working/lasts"
 
+# ---- the selection of CI ----
+
+in_fifth() { "$tests/run" --list --ci "$1" | sort; } # N: of the real schedule
+times_selected() { for fifth in 1 2 3 4 5; do in_fifth $fifth; done | sort | uniq -c | awk '{ print $2, $1 }'; }
+default_and_linters() { { "$tests/run" --list; echo lint/new-files; } | sort; }
+equals "the five selections have the default tier and the linters five times, and each other regular test once" \
+	"$(diff <(times_selected) <("$tests/run" --list --all | sort |
+		awk 'NR == FNR { always[$1]; next } { print $1, $1 in always ? 5 : 1 }' <(default_and_linters) -))" ""
+equals "one selection has all tests of the package, LTO and TSan builds" \
+	"$(awk -f "$tests/lib/schedule.awk" "$tests/schedule" | awk '$2 == "all" && /@(package|lto|tsan)/ { print $1 }' | sort |
+		comm -23 - <(in_fifth 1))" ""
+refused "there is no sixth selection" "from 1 to 5" 2 "$tests/run" --list --ci 6
+commit() { git -C "$tree" -c user.name=test -c user.email=test@pathd.invalid -c commit.gpgsign=false commit -q "$@"; }
+# shellcheck disable=SC2046 # a Git hook sets variables that name the real repository
+unset $(git rev-parse --local-env-vars)
+git -C "$tree" init -q
+for round in {1..40}; do
+	echo "$round" >"$tree/file" && git -C "$tree" add file && commit -m change
+	"$tree/tests/run" --list --ci | xargs
+done >"$work/selections"
+equals "different trees get all five selections" "$(sort -u "$work/selections" | wc -l)" 5
+commit --amend -m "another message"
+equals "another commit of the same tree gets the same one" "$("$tree/tests/run" --list --ci | xargs)" "$(tail -n 1 "$work/selections")"
+
+# ---- the selection by source file ----
+
 mkdir -p "$tree"/{,tests/unit/}pathd/{maps/{luns,paths},store}
 touch "$tree"/pathd/{maps/luns/scan.c,store/store.c} "$tree"/tests/unit/pathd/maps/{test-maps.c,luns/test-luns.c,paths/test-path.c}
 equals "a source file selects the unit tests of its directory and of those above it" \

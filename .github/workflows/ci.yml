@@ -46,7 +46,13 @@ jobs:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
       - run: .github/install-gcc /opt/gcc /usr/local/bin
-      - run: ${{ matrix.command }}
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
+      - if: github.event_name != 'schedule' || matrix.name != 'tests'
+        run: ${{ matrix.command }}
+      - if: github.event_name == 'schedule' && matrix.name == 'tests'
+        run: tests/run --all
       # The result depends on the date, so it must not decide whether a commit passes.
       - if: github.event_name == 'schedule' && matrix.name == 'tests'
         run: tests/run --daily

@@ -88,6 +88,12 @@ build_kubelet() {
 	fi
 }
 
+# ESLint and tsc. ESLint finds the modules that its configuration imports only if that file is next to them.
+build_eslint() {
+	mkdir -p "$build/eslint" && cp "$source"/tests/lint/javascript/* "$build/eslint" &&
+		npm --prefix "$build/eslint" ci --engine-strict --ignore-scripts --no-audit --no-fund
+}
+
 # The kernel that qemu boots. Tests have no network, so it is downloaded before they start.
 build_linux() { # [SUITE]
 	local suite=${1:-${KERNEL_SUITE:-}}

@@ -6,20 +6,9 @@ set -u
 cd "$(dirname "$0")/../.." || exit 1
 # shellcheck source=tests/lib/checks.sh
 . tests/lib/checks.sh
+. tests/lint/lib.sh
 needs shellcheck git
 
-# Files without a "#!" line are sourced by bash.
-programs=() libraries=()
-while read -r file; do
-	read -r line <"$file"
-	if [[ $line =~ ^#!.*[/\ ](ba)?sh( |$) ]]; then
-		programs+=("$file")
-	elif [[ $file =~ \.(ba)?sh$|^tests/cluster/[-a-z]+$|^packaging/completion/pathctl$ ]]; then
-		libraries+=("$file")
-	fi
-done < <(git grep -lI '')
-
-findings() { shellcheck --format=gcc "$@" 2>&1 | tee -a /dev/stderr | head -n 5; } # the log gets all of them
-at_least "there are programs to check" ${#programs[@]} 1
-equals "shellcheck finds nothing in the programs" "$(findings "${programs[@]}")" ""
-equals "shellcheck finds nothing in the libraries" "$(findings --shell=bash "${libraries[@]}")" ""
+mapfile -t scripts < <(tests/lint/list-files shell)
+at_least "there are scripts to check" ${#scripts[@]} 1
+finds_nothing "shellcheck finds nothing" run_shellcheck "${scripts[@]}"
