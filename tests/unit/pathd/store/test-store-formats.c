@@ -55,7 +55,7 @@ struct fixture {
 #define ARCHIVE "360000000000000000000000000000021"
 #define BIT(name) (UINT32_C(1) << LOGIN_##name)
 
-constexpr uint64_t NODE_KEY = 0xaabbccddeeff0003;
+static constexpr uint64_t NODE_KEY = 0xaabbccddeeff0003;
 
 /* clang-format off */
 #define PORTAL(number) { .host = "127.0.0.1", .port = (number) }
