@@ -282,6 +282,10 @@ unit_tests = {
   'pathd/sessions/drain/test-write-drain-minimum-wait' : {'deps' : with_manager},
   'pathd/status/test-diagnosis' : {'deps' : [manager_dep]},
   'pathd/status/history/test-history' : {'deps' : [with_manager, fixtures['manager-interface']]},
+  'pathd/status/history/test-history-format' : {
+    'deps' : [with_manager, fixtures['manager-interface']],
+    'c_args' : '-DRECORDED_HISTORY="@0@"'.format(meson.current_source_dir() / 'pathd/status/history/history-0.5.0.jsonl'),
+  },
   'pathd/status/history/test-incidents' : {'deps' : [manager_dep]},
   'pathd/store/test-inherit' : {'deps' : [store_dep]},
   'pathd/store/test-isids' : {'deps' : [store_dep]},
