@@ -89,7 +89,8 @@ endforeach
 with_manager = [fixtures['manager'], virtual_time_dep]
 with_control = [fixtures['control'], virtual_time_dep]
 with_pathctl = [pathctl_dep, store_dep, threads_dep]
-formats_directory = '-DFORMATS_DIRECTORY="@0@"'.format(meson.current_source_dir() / 'pathd/store/formats')
+# Every test gets this macro, because clang-tidy checks a header with the options of any test nearby.
+unit_directory = '-DUNIT_DIRECTORY="@0@"'.format(meson.current_source_dir())
 device_calls = ['block_device_id', 'block_file_system_id', 'block_visit_lower', 'deleted_disk_has_user', 'disk_find_user', 'lseek64']
 
 # The models are built without sanitizers, to fit as many runs as possible into a minute. The other test programs
@@ -282,17 +283,14 @@ unit_tests = {
   'pathd/sessions/drain/test-write-drain-minimum-wait' : {'deps' : with_manager},
   'pathd/status/test-diagnosis' : {'deps' : [manager_dep]},
   'pathd/status/history/test-history' : {'deps' : [with_manager, fixtures['manager-interface']]},
-  'pathd/status/history/test-history-format' : {
-    'deps' : [with_manager, fixtures['manager-interface']],
-    'c_args' : '-DRECORDED_HISTORY="@0@"'.format(meson.current_source_dir() / 'pathd/status/history/history-0.5.0.jsonl'),
-  },
+  'pathd/status/history/test-history-format' : {'deps' : [with_manager, fixtures['manager-interface']]},
   'pathd/status/history/test-incidents' : {'deps' : [manager_dep]},
   'pathd/store/test-inherit' : {'deps' : [store_dep]},
   'pathd/store/test-isids' : {'deps' : [store_dep]},
   'pathd/store/test-store' : {'deps' : [store_dep]},
-  'pathd/store/test-store-formats' : {'deps' : [store_dep], 'c_args' : formats_directory},
+  'pathd/store/test-store-formats' : {'deps' : [store_dep]},
   'pathd/store/test-store-kill' : {'deps' : [store_dep]},
-  'pathd/store/test-store-upgrade' : {'deps' : [store_dep], 'c_args' : formats_directory},
+  'pathd/store/test-store-upgrade' : {'deps' : [store_dep]},
   'pathd/util/test-hash' : {'deps' : [manager_dep]},
   'pathd/util/test-log' : {
     'deps' : [threads_dep, declare_dependency(include_directories : daemon_includes)],
@@ -365,7 +363,7 @@ foreach path, unit : unit_tests
       files(path + '.c'),
       unit.get('sources', []),
       dependencies : [unit['deps'], unit_dep],
-      c_args : unit.get('c_args', []),
+      c_args : [unit_directory, unit.get('c_args', [])],
       link_args : wrap_args,
       override_options : is_model ? model_options : [],
     ),

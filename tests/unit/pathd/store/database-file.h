@@ -13,6 +13,8 @@
 
 #include "base/cleanup.h"
 
+#define FORMATS_DIRECTORY UNIT_DIRECTORY "/pathd/store/formats"
+
 /*
  * Lists the columns, foreign keys and indexes. It omits the order and the defaults of the columns,
  * because pathd names every column in its statements. An INTEGER PRIMARY KEY is never NULL, whether

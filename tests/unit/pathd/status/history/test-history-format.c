@@ -16,6 +16,8 @@
 #include "unit/pathd/manager/manager-fixture-interface.h"
 #include "unit/pathd/manager/manager-fixture-planes.h"
 
+#define RECORDED_HISTORY UNIT_DIRECTORY "/pathd/status/history/history-0.5.0.jsonl"
+
 /* Each line replaces the earlier ones with its ID. These are the last ones, counted from 1. */
 enum {
 	CLOSED_PORTAL_LINE = 4,
