@@ -85,15 +85,16 @@ equals "--daily selects another part of the long tier on each day" \
 
 # ---- the selection of CI ----
 
-in_fifth() { "$tests/run" --list --ci "$1" | sort; } # N: of the real schedule
-times_selected() { for fifth in 1 2 3 4 5; do in_fifth $fifth; done | sort | uniq -c | awk '{ print $2, $1 }'; }
+in_shard() { "$tests/run" --list --ci "$1" | sort; } # N: of the real schedule
+times_selected() { for shard in 1 2 3 4 5; do in_shard $shard; done | sort | uniq -c | awk '{ print $2, $1 }'; }
 default_and_linters() { { "$tests/run" --list; echo lint/new-files; } | sort; }
 equals "the five selections have the default tier and the linters five times, and each other regular test once" \
 	"$(diff <(times_selected) <("$tests/run" --list --all | sort |
 		awk 'NR == FNR { always[$1]; next } { print $1, $1 in always ? 5 : 1 }' <(default_and_linters) -))" ""
 equals "one selection has all tests of the package, LTO and TSan builds" \
 	"$(awk -f "$tests/lib/schedule.awk" "$tests/schedule" | awk '$2 == "all" && /@(package|lto|tsan)/ { print $1 }' | sort |
-		comm -23 - <(in_fifth 1))" ""
+		comm -23 - <(in_shard 1))" ""
+refused "two tiers are an error" "cannot follow --all" 2 "$tests/run" --list --all --ci
 refused "there is no sixth selection" "from 1 to 5" 2 "$tests/run" --list --ci 6
 commit() { git -C "$tree" -c user.name=test -c user.email=test@pathd.invalid -c commit.gpgsign=false commit -q "$@"; }
 # shellcheck disable=SC2046 # a Git hook sets variables that name the real repository

@@ -28,7 +28,8 @@ run_tsc() { # FILE…
 }
 
 for language in c shell python javascript; do
-	tests/lint/list-files $language --new >"$work/files" || { echo "skip new-files: the Git history"; exit 77; }
+	tests/lint/list-files $language --new >"$work/files" ||
+		{ echo "skip new-files: the Git history; in a shallow clone, run git fetch --unshallow"; exit 77; }
 	mapfile -t files <"$work/files"
 	[ ${#files[@]} -gt 0 ] || continue
 	case $language in
