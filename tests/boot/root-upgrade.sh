@@ -37,7 +37,7 @@ tgt_target 1 "$system" && tgt_lun 1 1 "$work/root.img" && tgt_chap 1 host1 secre
 
 boot() {
 	power_on "root=$root_device ro ip=10.0.1.21:::255.255.255.0::eth0:none" &&
-		guest eval "$(declare -f upgrade_packages downgrade_packages runs_package)"
+		guest eval "$(declare -f upgrade_packages downgrade_packages install_packages_of runs_package)"
 }
 has_two_paths() { guest within 120 eval '[ "$(layers /)" = "part mpath disk disk" ]'; }
 is_healthy() { has_two_paths && { guest within 120 pathctl status --check || { guest pathctl status; false; }; }; }

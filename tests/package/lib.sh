@@ -55,16 +55,29 @@ next_version() {
 	rm -rf "$unpacked"
 }
 
-# The procedures of CHANGELOG.md and docs/howto/install.md, for a guest that has packages in /root/old and /root/new.
+# The procedures of docs/howto/install.md, for a guest that has packages in /root/old and /root/new.
 upgrade_packages() {
 	pathd --check-config && systemctl restart pathd && mkdir -p /root/saved &&
-		cp -a /var/lib/pathd/pathd.db.copy /etc/pathd /root/saved && dpkg -i /root/new/*.deb &&
+		cp -a /var/lib/pathd/pathd.db.copy /etc/pathd /root/saved && install_packages_of new &&
 		pathd --check-config && runs_package new
 }
 downgrade_packages() { # the initramfs gets the initiator name from the daemon, so that must still respond
-	dpkg -i /root/old/*.deb && pathctl node show && systemctl stop pathd && cp -a /root/saved/pathd /etc &&
+	install_packages_of old && pathctl node show && systemctl stop pathd && cp -a /root/saved/pathd /etc &&
 		cp -a /root/saved/pathd.db.copy /var/lib/pathd && pathd --restore-state && systemctl start pathd && runs_package old
 }
-runs_package() { # old|new
-	[ "$("/proc/$(systemctl show -P MainPID pathd)/exe" --version)" = "pathd $(dpkg-deb -f /root/"$1"/pathd_*.deb Version)" ]
+# The old and the new packages can have the same version number, so these two functions compare checksums of files.
+install_packages_of() { # old|new
+	local package
+	dpkg -i /root/"$1"/*.deb || return
+	for package in /root/"$1"/*.deb; do
+		dpkg-deb --info "$package" md5sums | env -C / md5sum --check --quiet || return
+	done
+}
+runs_package() { # old|new: fails if the other package has the same daemon
+	local running age matches=''
+	running=$(md5sum <"/proc/$(systemctl show -P MainPID pathd)/exe") || return
+	for age in old new; do
+		! dpkg-deb --info /root/$age/pathd_*.deb md5sums | grep -qxF "${running%-}usr/sbin/pathd" || matches+=" $age"
+	done
+	[ "$matches" = " $1" ] || { echo "the running daemon should be only in the $1 package, but is in:${matches:- neither}"; false; }
 }

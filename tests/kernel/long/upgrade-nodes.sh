@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Upgrades a cluster with an arbiter from an earlier commit (build_previous in tests/lib/build.sh), on LIO with
-# explicit ACLs. Nodes a and e are members. Node b was fenced and has rebooted, node c was fenced and must
-# reboot, and node d is fenced while it has no daemon. The upgrade sets `aptpl = yes`. Nodes a and e are
-# finally downgraded.
-# With an option, LIO has no ACLs, the upgrade sets `aptpl = no`, and the only nodes are e and a, which uses the
+# Upgrades a cluster from an earlier commit (build_previous in tests/lib/build.sh), on LIO with explicit ACLs and
+# `aptpl = yes`. Nodes a and e are members. Node b was fenced and has rebooted, node c was fenced and must
+# reboot, and node d is fenced while it has no daemon. Nodes a, d and e are finally downgraded.
+# With an option, LIO has no ACLs, the nodes have `aptpl = no`, and the only nodes are e and a, which uses the
 # kernel data plane. Node a is fenced under writes, before its old daemon stops (--fenced) or after that (--stopped).
 # Usage: upgrade-nodes.sh COMMIT [--fenced|--stopped]
 kernel_virtual_time=yes
@@ -17,18 +16,16 @@ if [ ! -x "$old/pathd/pathd" ]; then
 	exit
 fi
 traffic_iops=4
-variant=${2:-} node_list=1=a,2=b,3=c,4=d,5=e others=(b c d e)
-[ -z "$variant" ] || node_list=1=a,5=e others=(e)
+variant=${2:-} node_list=1=a,2=b,3=c,4=d,5=e others=(b c d e) aptpl=yes aptpl_bit=Activated
+[ -z "$variant" ] || node_list=1=a,5=e others=(e) aptpl=no aptpl_bit=Disabled
 declare -A id=([a]=1 [b]=2 [c]=3 [d]=4 [e]=5)
-# The configuration keeps its obsolete lines. Only it makes the arbiter a cluster disk.
-settings=('use = yes' "arbiter = $(lio_wwid a1)" 'abort = reset')
 
 from() { local scenario_build=$1 && "${@:2}"; } # BUILD COMMAND…: uses the programs of that build
 # Loads the APTPL records that LIO has saved, as targetcli does.
 array_start() {
 	local disk line record k node lun acl
 	for k in 1 2; do fault refuse on $k; done
-	for disk in a1 one; do
+	for disk in one two; do
 		lio_disk $disk 64
 		[ -f "/etc/target/pr/aptpl_serial-$disk" ] || continue
 		while read -r line; do
@@ -39,7 +36,7 @@ array_start() {
 			esac
 		done < <(perl -0 -ne 'chomp; print; exit' "/etc/target/pr/aptpl_serial-$disk")
 	done
-	lio_target "$iqn" 2 a1 one
+	lio_target "$iqn" 2 one two
 	for k in 1 2; do
 		[ -z "$variant" ] || break
 		lio_set $k attrib/generate_node_acls 0
@@ -72,15 +69,14 @@ resume_node() { # NODE: starts a stopped node without a reboot
 }
 restart_node() { end_node "$1" && resume_node "$1"; } # NODE
 all_are() { at "$1" wait_until 6 has_states "$2" "$2" || { at "$1" pr status; false; }; } # NODE STATE
-all_keys() { echo "$(nodes_with_keys a1), $(nodes_with_keys)"; }
+all_keys() { echo "$(nodes_with_keys one), $(nodes_with_keys two)"; }
 # The test of a key is a REGISTER, which changes PRGENERATION.
 registered_ports() { sed 's/ PRgen.*//' "$lio"/core/fileio_0/*/pr/res_pr_registered_i_pts | sort; }
 kernel_state() {
 	cat /sys/block/dm-*/{dev,dm/name,dm/uuid}
 	echo /sys/class/iscsi_session/*
 }
-set_aptpl() { echo "aptpl = $1" >>"$work/pathd.conf"; } # yes|no
-aptpl_bits() { awk '{ print $NF }' "$lio"/core/fileio_0/{a1,one}/pr/res_aptpl_active | xargs; }
+aptpl_bits() { awk '{ print $NF }' "$lio"/core/fileio_0/{one,two}/pr/res_aptpl_active | xargs; }
 has_aptpl_bits() { [ "$(aptpl_bits)" = "$*" ] || { aptpl_bits; false; }; }
 drops() { ctl session list --json | jq '[.sessions[].drops] | add'; }
 reconnect() { # K: a session of node a
@@ -92,41 +88,14 @@ reconnect() { # K: a session of node a
 	check "session $1 of node a logs in again" wait_until 6 eval '[ "$(sessions_up)" = 2 ]'
 }
 watchdog() { pr verify --quick --all; } # the command of pathd_check, which reboots at status 3
-# Runs the check of the Debian package against the daemon of node a.
-preinst() { # CONFIGURATION [SED-COMMAND]
-	sed "s,/etc/pathd/pathd.conf,$1,; s,--check-config,& --config $work/pathd.conf,; ${2:-}" "$PATHD_SOURCE/debian/pathd.preinst" |
-		PATH=$old/pathd:$old/tools:$PATH sh -s upgrade
-}
-own_preinst() { preinst "$work/pathd.conf" "s,(pathctl,& --socket=$pathd_run/pathd.sock,; s,/run/pathd/,$pathd_run/,"; }
-# The old version writes to such a disk without a key.
-refuse_unjoined_disks() {
-	node_list=6=f reservation=yes start_node f 6 'use = no' 'aptpl = yes'
-	on f attach
-	check "node f writes with 'use = no'" on f wait_until 6 write_to one
-	refused "the package refuses to upgrade it" 'cluster disk without a key' 1 on f own_preinst
-	sed -i '/^reservation = yes/d' "$work/f/pathd.conf"
-	check "node f reloads without 'reservation = yes'" on f ctl reload
-	check "the package then accepts the upgrade" on f own_preinst
-	sed -i '/^use = no/d' "$work/f/pathd.conf"
-	restart_node f
-	check "node f joins a LUN" on f wait_until 6 pr join "$(lio_wwid one)" --arbiter
-	check "node f leaves it" on f pr leave "$(lio_wwid one)"
-	on f eval 'echo "use = no" >>"$work/pathd.conf"'
-	restart_node f
-	check "node f writes to its former cluster disk" on f wait_until 6 write_to one
-	refused "the package refuses that too" 'cluster disk without a key' 1 on f own_preinst
-	check "node f retires the LUN" on f pr retire "$(lio_wwid one)"
-	check "the package accepts the upgrade again" on f own_preinst
-	end_node f
-}
 stays_out() { # NODE STATE
 	local keys
 	keys=$(all_keys)
 	check "node $1 logs in" at "$1" wait_until 6 eval '[ "$(sessions_up)" = 2 ]'
 	check "node $1 is $2" all_are "$1" "$2"
 	refused "pr join fails on node $1" 'unfence|reboot|no key' "$([ "$2" = fenced ] && echo 3 || echo 4)" at "$1" pr join --all
-	cannot_write "node $1 cannot write to the arbiter" "$1" a1
-	cannot_write "node $1 cannot write to the other LUN" "$1" one
+	cannot_write "node $1 cannot write to the first LUN" "$1" one
+	cannot_write "node $1 cannot write to the second LUN" "$1" two
 	equals "node $1 has registered no key" "$(all_keys)" "$keys"
 }
 must_reboot() { # NODE
@@ -146,7 +115,6 @@ restore_state() {
 	cp "$work/saved/pathd.conf" "$work" && cp "$work/saved/pathd.db.copy" "$(state_directory)" &&
 		"$old/pathd/pathd" --config "$work/pathd.conf" --run-dir "$pathd_run" --state-dir "$(state_directory)" --restore-state
 }
-delete_removed_options() { sed -i -E '/^(use|arbiter|abort) =/d' "$work/pathd.conf" && ctl reload; }
 # Writes changing data until the file $work/stop exists, whatever the result.
 keep_writing() {
 	until [ -e "$work/stop" ]; do
@@ -169,7 +137,6 @@ upgrade_fenced_kernel_node() {
 		end_pathd
 	fi
 	nap 2
-	for node in a e; do at $node set_aptpl no; done
 	scenario_build=$new
 	start_pathd
 	must_reboot a
@@ -188,7 +155,7 @@ upgrade_fenced_kernel_node() {
 fence_dead_node_without_aptpl() {
 	restart_node e
 	check "node e is still joined" all_are e joined
-	check "the upgrade of a member clears APTPL" wait_until 3 has_aptpl_bits Disabled Disabled
+	check "APTPL is still off after the upgrade of a member" has_aptpl_bits Disabled Disabled
 	settle
 	for node in a e; do power_off $node; done
 	array_stop
@@ -210,18 +177,17 @@ array_start
 # ---- the old version ----
 
 scenario_build=$old
-[ "$variant" != --stopped ] || refuse_unjoined_disks
-start_a "${settings[@]}"
+start_a "aptpl = $aptpl"
 attach
 for node in "${others[@]}"; do
-	start_node $node "${id[$node]}" "${settings[@]}"
+	start_node $node "${id[$node]}" "aptpl = $aptpl"
 	on $node attach
 done
-check "node a joins the other LUN" wait_until 6 pr join "$(lio_wwid one)"
+for disk in one two; do join_disk $disk a "${others[@]}"; done
 for node in a "${others[@]}"; do check "node $node joins" all_are $node joined || exit; done
 check "node a has its map" wait_until 6 find_map_of one 2 || exit
 settle
-check "only the arbiter has APTPL" has_aptpl_bits Activated Disabled
+check "APTPL is set as configured" has_aptpl_bits $aptpl_bit $aptpl_bit
 if [ -n "$variant" ]; then
 	upgrade_fenced_kernel_node
 	fence_dead_node_without_aptpl
@@ -236,12 +202,10 @@ done
 reboot_node b
 check "node b waits for an unfence" all_are b unregistered
 end_node d
+on d save_state
 check "node d is fenced while it has no daemon" agent off d
 equals "only the members have keys" "$(all_keys)" "1 5, 1 5"
 
-refused "the package requires a value for aptpl" 'aptpl = no' 1 preinst /dev/null 's,/run/pathd/run-state,/dev/null,'
-for node in a "${others[@]}"; do at $node set_aptpl yes; done
-check "with a value, it accepts the upgrade" preinst "$work/pathd.conf"
 # A package upgrade does not always restart the daemon.
 check "the new watchdog command accepts an old member" from "$new" watchdog
 exits "it reboots an old node that is fenced" 3 from "$new" on c watchdog
@@ -250,7 +214,6 @@ exits "it reboots an old node that is fenced" 3 from "$new" on c watchdog
 
 kernel_before=$(kernel_state) ports_before=$(registered_ports)
 end_pathd
-refused "the package also requires a value while the daemon is stopped" 'aptpl = no' 1 preinst /dev/null
 save_state
 scenario_build=$new
 start_pathd
@@ -268,9 +231,9 @@ check "the I/O of node a continues" io_completes
 check "node e can write" on e write_to one
 equals "the maps and sessions of node a are unchanged" "$(kernel_state)" "$kernel_before"
 equals "all registrations are unchanged" "$(registered_ports)" "$ports_before"
-check "the upgrade sets APTPL on both LUNs" wait_until 3 has_aptpl_bits Activated Activated
+check "the upgrade keeps APTPL on both LUNs" has_aptpl_bits Activated Activated
 
-# ---- the array restarts after a reconnect, and only converted keys exist ----
+# ---- the array restarts after a reconnect, and only keys from before the upgrade exist ----
 
 power_off e
 reconnect 1
@@ -307,32 +270,38 @@ restart_node d
 check "node d stays joined after a restart of the daemon" all_are d joined
 equals "all nodes have keys" "$(all_keys)" "1 2 3 4 5, 1 2 3 4 5"
 for node in a b c d e; do
-	check "node $node reloads without the removed options" at $node delete_removed_options
 	check "pr verify succeeds on node $node" at $node pr verify --all
 	check "monitor succeeds on node $node" at $node agent monitor
 done
 stop_traffic "node a has had no I/O error"
 
-# ---- the downgrade of a member, and of a node that was fenced after its state was saved ----
+# ---- the downgrade of a member, and of two nodes that were fenced after their state was saved ----
 
 check "the new version fences node e" agent off e
 check "node e notices that fence" all_are e fenced
 for node in b c d e; do end_node $node; done
+check "it fences node d, which has no daemon to notice that" agent off d
+ports_before=$(registered_ports)
 end_pathd
 scenario_build=$old
-for node in a e; do check "the old version restores the state of node $node" at $node restore_state; done
+for node in a d e; do check "the old version restores the state of node $node" at $node restore_state; done
 start_pathd
-resume_node e
-check "node a is fenced after the downgrade" all_are a fenced
-check "node e, whose state is from an earlier boot, is unregistered" all_are e unregistered
-for node in a e; do
+# The restored database has no key, but the run state has the key and the fences of this boot.
+check "node a is still joined after the downgrade" all_are a joined
+check "node a can write after the downgrade" wait_until 3 write_to one
+for node in d e; do
+	resume_node $node
+	check "node $node is fenced after the downgrade" all_are $node fenced
 	refused "node $node must reboot after the downgrade" 'must reboot' 1 at $node agent on $node
 	cannot_write "node $node cannot write after the downgrade" $node one
 done
-equals "the downgrade has changed no key" "$(all_keys)" "1 2 3 4, 1 2 3 4"
+equals "only the members have keys after the downgrade" "$(all_keys)" "1 2 3, 1 2 3"
+equals "the downgrade has changed no registration" "$(registered_ports)" "$ports_before"
+end_node d
 for node in a e; do
 	reboot_node $node
 	check "node $node finds its LUNs after a reboot" all_are $node unregistered
+	cannot_write "node $node cannot write before an unfence" $node one
 	returns $node
 	check "node $node is joined under the old version" all_are $node joined
 done

@@ -26,7 +26,7 @@ host_state() {
 	pathctl map list --output map,wwid,policy,no_path | sort
 	iscsiadm -m node
 	find /etc/systemd/system /usr/sbin/{iscsiadm,multipath,multipathd} -printf '%p %l\n' | sort
-	find /etc/systemd/system/open-iscsi.service.d /etc/pathd/{conf.d,import} -type f -exec md5sum {} + | sort
+	find /etc/systemd/system /etc/pathd/{conf.d,import} -type f -exec md5sum {} + | sort
 }
 is_healthy() { within 6 pathctl status --check || pathctl status --check; }
 keeps_everything() { # OCCASION PROCEDURE
@@ -78,21 +78,13 @@ revert_old_import() {
 	check "the original tools are as they were" eval 'within 6 has_original_state || has_original_state'
 }
 
-# The manual of 0.4.0 describes these steps for replacing only multipathd.
-keep_iscsid_manually() {
-	install_old_version /root/old/pathd_*.deb && pathctl import --files-only &&
-		sed -i -E '/^adopt = all/d; /^\[/h; G; /\n\[(login|portal) /d; s/\n.*//' /etc/pathd/conf.d/00-import.conf &&
-		install -Dm 644 <(printf '%s\n' '[Service]' ExecStop=) /etc/systemd/system/open-iscsi.service.d/pathd.conf &&
-		systemctl daemon-reload && systemctl mask --now multipathd.socket multipathd.service && systemctl enable --now pathd &&
-		within 6 map_of plain # 0.4.0 has imported the binding that the revert has left
-}
+replace_only_multipathd() { install_old_version /root/old/pathd_*.deb && pathctl import --keep-iscsid && pidof iscsid && is_healthy; }
 upgrade_alongside_iscsid() {
 	rm /root/new/pathd-*.deb
 	start_verifying /srv/lvm/block "$(chap_map)"
-	check "the old version replaces only multipathd" keep_iscsid_manually || return
+	check "the old version replaces only multipathd" replace_only_multipathd || return
 	keeps_everything "the upgrade alongside iscsid" upgrade_packages
-	rm /etc/systemd/system/open-iscsi.service.d/pathd.conf
-	check "the new version then replaces iscsid too" eval 'systemctl daemon-reload && pathctl import && ! pidof iscsid'
+	check "the new version then replaces iscsid too" eval 'pathctl import && ! pidof iscsid'
 	check "it logs in with the secret of iscsid" logs_in_again
 	stop_verifying "that upgrade and the import"
 }
