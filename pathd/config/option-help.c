@@ -43,7 +43,7 @@ void option_values(const struct option *option, const char *rejected, char *text
 		append(text, size, quantity_expected(rejected ?: "0", option_range(option)).text);
 		break;
 	case OPTION_OCTAL:
-		snprintf(text, size, "octal, %04o to %04o", option->low, option->high);
+		snprintf(text, size, "auto or octal, %04o to %04o", option->low, option->high);
 		break;
 	case OPTION_WORD:
 		list_words(option->words, " or ", text, size);

@@ -44,7 +44,6 @@ static void free_planep(struct plane **plane)
 }
 
 static const struct plane_nbd nbd_defaults = {
-	.socket_mode = 0660,
 	.memory_mib = 256,
 	.handshake_timeout_ms = PLANE_NBD_HANDSHAKE_MS,
 };

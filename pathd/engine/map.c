@@ -85,10 +85,16 @@ static int check_config(const struct plane_map_config *config, struct fault *fau
 
 /* ---- the socket ---- */
 
-static int set_socket_gid(const char *path, uint32_t gid, struct fault *fault)
+/* The daemon's own group may include any user, so by default only a chosen group gets access. */
+static int set_socket_access(const struct plane *plane, const char *path, struct fault *fault)
 {
-	if (chown(path, (uid_t)-1, gid) < 0)
+	const mode_t default_mode = plane->has_socket_group ? 0660 : 0600;
+
+	if (plane->has_socket_group && chown(path, (uid_t)-1, plane->socket_group) < 0)
 		return fault_set(fault, -errno, "cannot change the group of %s: %s", path,
+				 strerror(errno));
+	if (chmod(path, plane->nbd.socket_mode ?: default_mode) < 0)
+		return fault_set(fault, -errno, "cannot set the permissions of %s: %s", path,
 				 strerror(errno));
 	return 0;
 }
@@ -101,7 +107,8 @@ int engine_set_socket_group(struct plane *plane, uint32_t gid, struct fault *fau
 	plane->has_socket_group = true;
 	plane->socket_group = gid;
 	list_for_each(map, &plane->maps, loop_node) {
-		const int code = set_socket_gid(map->socket_path, gid, result == 0 ? fault : NULL);
+		const int code = set_socket_access(plane, map->socket_path,
+						   result == 0 ? fault : NULL);
 
 		result = result == 0 ? code : result;
 	}
@@ -123,12 +130,13 @@ static int open_socket(const struct plane *plane, const char *path, struct fault
 		return fault_set(fault, -errno, "cannot create a socket: %s", strerror(errno));
 	/* An earlier attempt may have failed after bind(). */
 	unlink(path);
-	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) < 0 ||
-	    chmod(path, plane->nbd.socket_mode) < 0 || listen(fd, SOCKET_BACKLOG) < 0)
+	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) < 0)
 		return fault_set(fault, -errno, "cannot listen on %s: %s", path, strerror(errno));
-	result = plane->has_socket_group ? set_socket_gid(path, plane->socket_group, fault) : 0;
+	result = set_socket_access(plane, path, fault);
 	if (result < 0)
 		return result;
+	if (listen(fd, SOCKET_BACKLOG) < 0)
+		return fault_set(fault, -errno, "cannot listen on %s: %s", path, strerror(errno));
 	result = fd;
 	fd = -1;
 	return result;

@@ -257,14 +257,14 @@ static void clients_of_a_removed_map_are_disconnected(void **state)
 	close(fd);
 }
 
-static void nbd_socket_has_mode_0660(void **state)
+static void nbd_socket_has_mode_0600(void **state)
 {
 	struct stat status;
 	char path[512];
 
 	snprintf(path, sizeof(path), "%s/nbd/rig.sock", fixture.options.run_dir);
 	assert_int_equal(stat(path, &status), 0);
-	assert_int_equal(status.st_mode & 0777, 0660);
+	assert_int_equal(status.st_mode & 0777, 0600);
 }
 
 static void statistics_exist_only_for_known_objects(void **state)
@@ -339,7 +339,7 @@ int main(void)
 						tear_down),
 		cmocka_unit_test_setup_teardown(clients_of_a_removed_map_are_disconnected, set_up,
 						tear_down),
-		cmocka_unit_test_setup_teardown(nbd_socket_has_mode_0660, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(nbd_socket_has_mode_0600, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(statistics_exist_only_for_known_objects, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(sockets_discard_unsent_data_on_close, set_up,

@@ -51,10 +51,16 @@ with_clients() {
 
 start_pathd
 check "login creates a map" attach "${tgt_ports[@]}"
-check "default: the socket has mode 0660 and the daemon's group" socket_is "660 $(id -gn)"
+check "default: only the daemon's user can open the socket" socket_is "600 $(id -gn)"
 equals "default: multi-conn is advertised" "$(export_field '.exports[0].can_multi_conn')" true
 equals "default: structured replies are enabled" "$(export_field .structured)" true
 equals "default: 64 idle connections are accepted and stay open" "$(idle_connections 64 1)" "64 64"
+end_pathd
+rm -rf "$work/state"
+
+start_pathd - <<<$'[nbd]\nsocket-group = daemon'
+check "login creates a map with a socket-group" attach "${tgt_ports[@]}"
+check "that group can open the socket" socket_is "660 daemon"
 end_pathd
 rm -rf "$work/state"
 

@@ -88,9 +88,9 @@ static const struct row rows[] = {
 	  "sha3-256, test.conf:2" },
 	{ "an octal mode is accepted", "[nbd]\nsocket-mode = 0666\n", NULL },
 	{ "a mode without owner access is rejected", "[nbd]\nsocket-mode = 0066\n",
-	  "socket-mode=0066: must be octal, 0600 to 0777, test.conf:2" },
+	  "socket-mode=0066: must be auto or octal, 0600 to 0777, test.conf:2" },
 	{ "a mode with the digit 8 is rejected", "[nbd]\nsocket-mode = 0680\n",
-	  "socket-mode=0680: must be octal, 0600 to 0777, test.conf:2" },
+	  "socket-mode=0680: must be auto or octal, 0600 to 0777, test.conf:2" },
 	{ "an absolute path", "[daemon]\nrun-dir = /run/other\n", NULL },
 	{ "a relative path", "[daemon]\nrun-dir = run\n",
 	  "run-dir=run: must be an absolute path of at most 107 bytes, test.conf:2" },
@@ -280,7 +280,7 @@ static void empty_file_gives_defaults(void **state)
 	assert_int_equal(config->chap.exceptions, 0);
 	assert_null(config->map.policy);
 	assert_int_equal(config->map.no_path, PLANE_NO_PATH_TIMEOUT);
-	assert_int_equal(config->nbd.socket_mode, 0660);
+	assert_int_equal(config->nbd.socket_mode, 0);
 }
 
 static void empty_file_gives_reservation_defaults(void **state)
