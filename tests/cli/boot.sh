@@ -136,7 +136,10 @@ refused "prepare rejects an invalid hexadecimal secret" "$target at 192.0.2.1: t
 put proc/cmdline "pathd.login=me:secretsecret:it:secretsecret@192.0.2.1,$target"
 refused "prepare rejects the same secret for both directions" "different from the initiator's" 1 "$boot" prepare "$work/image"
 put proc/cmdline "pathd.login=me:0x000102030405060708090a0b0c0d0e0f@192.0.2.1,$target"
-check "prepare succeeds with valid parameters" "$boot" prepare "$work/image"
+chmod 644 "$work/root/etc/pathd/boot"
+refused "prepare succeeds with valid parameters, and reports a secret that all users could read" "no longer open to all users" 0 \
+	"$boot" prepare "$work/image"
+equals "other users can read neither that file nor its copy" "$(find "$work"/{root,image}/etc/pathd/boot -perm /o=rw)" ""
 equals "the image's udev rules list the known LUNs" "$(grep -oE '(naa|eui)\.[^"]*' "$work/image/etc/udev/rules.d/58-pathd-known.rules" | xargs)" \
 	"naa.5000c50000000001 eui.0010a5b6c7d8e9f0"
 mv "$work/root/etc/iscsi" "$work"
@@ -149,7 +152,9 @@ logs_in "a secret in /etc/pathd/boot may contain spaces" "" "192.0.2.1 $target m
 equals "initiator name precedence: pathd.initiator=, iBFT, host" "$(plan initiator "")$(plan initiator pathd.ibft)$(plan initiator "pathd.ibft pathd.initiator=x")" \
 	"iqn.2026-01.org.example:host ;iqn.2026-01.org.example:firmware ;x ;"
 put etc/pathd/boot pathd.login=192.0.2.1
+chmod 644 "$work/root/etc/pathd/boot"
 refused "prepare rejects an invalid boot parameter" "pathd.login: must be" 1 "$boot" prepare "$work/image"
+equals "a file without a secret keeps its mode" "$(stat -c %a "$work/root/etc/pathd/boot")" 644
 rm "$work/root/etc/pathd/boot" "$work/image/etc/pathd/boot"
 put etc/pathd/conf.d/wrong.conf "[chap]" "required = true"
 refused "prepare rejects a configuration with which pathd would not start" "wrong.conf:2" 1 "$boot" prepare "$work/image"
