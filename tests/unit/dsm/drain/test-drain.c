@@ -37,8 +37,7 @@ static unsigned int lun_event(struct fixture *fixture, enum dsm_drain_lun_event_
 						   fixture->has_path,
 						   unresponsive_ms,
 						   fixture->unreachable,
-						   fixture->rule,
-						   fixture->has_path };
+						   fixture->rule };
 	const unsigned int actions = dsm_drain_lun_handle(&fixture->lun, &fixture->drain,
 							  &fixture->limits, &event);
 
@@ -250,9 +249,8 @@ static void unverified_barrier_is_followed_by_the_rest_of_the_minimum_wait(void 
 		{ .barrier_ms = 20000, .released_ms = 20000 },
 		{ .silent_ms = 1100, .released_ms = 13900 },
 		{ .silent_ms = 30000, .released_ms = 5000 },
-		{ .is_last_path = true, .barrier_ms = 10, .released_ms = 2000 },
-		{ .is_last_path = true, .silent_ms = 10000, .released_ms = 2000 },
-		{ .is_last_path = true, .barrier_ms = 2001, .released_ms = 2001 },
+		{ .is_last_path = true, .barrier_ms = 10, .released_ms = 5000 },
+		{ .is_last_path = true, .silent_ms = 1100, .released_ms = 13900 },
 		{ .hold_ms = 3500, .released_ms = 3500 },
 	};
 	struct fixture fixture;

@@ -31,7 +31,7 @@ static const struct row rows[] = {
 	{ "a silent path also gets nop-timeout", "minimum_wait", 14000, .silent_ms = 1000 },
 	{ "a barrier through another portal does not shorten the wait", "minimum_wait", 5000,
 	  .portal = FIXTURE_REFUSES },
-	{ "the last path gets 2 s", "minimum_wait", 2000, .is_last_path = true },
+	{ "the last path gets the same wait", "minimum_wait", 5000, .is_last_path = true },
 	{ "fast-io-fail-tmo applies while the portal is down", "minimum_wait", 20000,
 	  .fast_io_fail_s = 20, .portal = FIXTURE_REFUSES },
 	{ "fast-io-fail-tmo does not apply after a login", "minimum_wait", 5000,
@@ -234,6 +234,8 @@ static void a_map_that_waits_for_a_drain_after_a_restart_is_queueing(void **stat
 	struct fixture *fixture = *state;
 
 	fixture->config->map.quirks = 0;
+	/* The drains of the portals that stay down then outlast that of the portal that returns. */
+	fixture->config->map.plane.fast_io_fail_s = 20;
 	fixture_log_in(fixture, &(struct manager_login_options){ .persistent = true });
 	fixture->no_unacked_writes = false;
 	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++) {
