@@ -31,6 +31,7 @@ host_lib = static_library(
     'session-mark.c',
     'system-maps.c',
     'tcp.c',
+    'write-cache.c',
     'xfrm.c',
   ),
   include_directories : daemon_includes,

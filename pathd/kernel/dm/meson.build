@@ -52,7 +52,6 @@ dm_maps_lib = static_library(
     'user-search.c',
     'watch.c',
     'desired-table.c',
-    'write-cache.c',
     'writes.c',
   ),
   include_directories : daemon_includes,

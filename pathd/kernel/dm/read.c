@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/cleanup.h"
+#include "host/write-cache.h"
 
 /* Another program may load a new table between the read of the table and the read of the status. */
 #define TRIES 3
@@ -31,6 +32,8 @@ static int read_table(const char *uuid, struct device *out, struct dm_table **ta
 	/* Ignore parse errors: an unreadable table will be replaced by the desired one. */
 	if (text)
 		dm_table_parse(size_sectors, text, table, NULL);
+	if (*table)
+		(*table)->discards_flushes = write_cache_discards_flushes(out->device);
 	return result;
 }
 

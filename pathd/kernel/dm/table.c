@@ -61,6 +61,7 @@ struct dm_table *dm_table_build(const struct dm_maps_config *config, bool queue)
 	table->partitions = config->spec.options.partitions;
 	table->plain = true;
 	if (config->path_count > 0) {
+		table->needs_flushes = config->spec.lun.write_cache_reported && !table->read_only;
 		snprintf(table->selector, sizeof(table->selector), "%s",
 			 config->spec.policy->selector);
 		snprintf(table->path_args, sizeof(table->path_args), "%s",

@@ -38,6 +38,8 @@ struct dm_table {
 	bool queue;            /* queue_if_no_path */
 	bool bio_mode;         /* queue_mode bio; fixed by the map's first table */
 	bool read_only;        /* the mode of the load; read: the table may be read-only */
+	bool needs_flushes;    /* desired: the map can write to a LUN that has a write cache */
+	bool discards_flushes; /* read: no disk accepted flushes when the table was loaded */
 	bool partitions;       /* desired: udev may run kpartx when the device is created */
 	bool plain; /* read: pathd could have written it; desired: it may be loaded already */
 	uint32_t group_count; /* 0 for an empty table, which keeps the map in existence */

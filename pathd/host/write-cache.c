@@ -12,14 +12,18 @@
 
 #define PATH_SIZE 160
 
-static bool discards_flushes(dev_t disk)
+static bool has_attribute(dev_t device, const char *name, const char *value)
 {
-	char path[PATH_SIZE], mode[24] = "";
+	char path[PATH_SIZE], text[24] = "";
 
-	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/queue/write_cache", major(disk),
-		 minor(disk));
-	text_file_line(AT_FDCWD, path, mode, sizeof(mode));
-	return strcmp(mode, "write through") == 0;
+	snprintf(path, sizeof(path), "/sys/dev/block/%u:%u/%s", major(device), minor(device), name);
+	text_file_line(AT_FDCWD, path, text, sizeof(text));
+	return strcmp(text, value) == 0;
+}
+
+bool write_cache_discards_flushes(dev_t device)
+{
+	return has_attribute(device, "queue/write_cache", "write through");
 }
 
 /* The link "device" ends with the SCSI address. Returns false if the disk is gone. */
@@ -37,12 +41,13 @@ static bool find_cache_type(dev_t disk, char path[PATH_SIZE])
 	return true;
 }
 
-void write_cache_enable_flushes(dev_t disk)
+void write_cache_keep_flushes(dev_t disk)
 {
 	char path[PATH_SIZE];
 	int code;
 
-	if (!discards_flushes(disk) || !find_cache_type(disk, path))
+	/* On a write-protected disk, sd would store "write through" instead, and keep that. */
+	if (has_attribute(disk, "ro", "1") || !find_cache_type(disk, path))
 		return;
 	/* Without "temporary", the driver would change the LUN with MODE SELECT. */
 	code = text_file_write(path, "temporary write back\n");
