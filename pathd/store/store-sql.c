@@ -90,7 +90,7 @@ int sql_add_column(sqlite3 *database, const char *table, const char *column, con
 		   struct fault *fault)
 {
 	char sql[SQL_MAX];
-	int64_t count;
+	int64_t count = 0;
 
 	sqlite3_snprintf(sizeof(sql), sql,
 			 "SELECT count(*) FROM pragma_table_info('%s') WHERE name = '%s'", table,
