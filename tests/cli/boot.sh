@@ -151,6 +151,9 @@ cp "$work/image/etc/pathd/boot-initiator" "$work/root/etc/pathd/"
 logs_in "a secret in /etc/pathd/boot may contain spaces" "" "192.0.2.1 $target me a b - - ;"
 equals "initiator name precedence: pathd.initiator=, iBFT, host" "$(plan initiator "")$(plan initiator pathd.ibft)$(plan initiator "pathd.ibft pathd.initiator=x")" \
 	"iqn.2026-01.org.example:host ;iqn.2026-01.org.example:firmware ;x ;"
+put etc/pathd/boot "pathd.login=me:secret#secret@192.0.2.1,$target"
+chmod 644 "$work/root/etc/pathd/boot"
+refused "a secret that contains # is protected too" "no longer open to all users" 0 "$boot" prepare "$work/image"
 put etc/pathd/boot pathd.login=192.0.2.1
 chmod 644 "$work/root/etc/pathd/boot"
 refused "prepare rejects an invalid boot parameter" "pathd.login: must be" 1 "$boot" prepare "$work/image"
