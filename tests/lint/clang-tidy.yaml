@@ -11,7 +11,7 @@ Checks:
   - -bugprone-macro-parentheses
   # It takes any enum next to a union for that union's tag.
   - -bugprone-tagged-union-member-count
-  # It asks for glibc's private headers, and ignores that a module's header includes its types.
+  # It requires glibc's private headers, and ignores that a module's header includes its types.
   - -misc-include-cleaner
   # The signature of a callback is given.
   - -misc-unused-parameters
@@ -24,7 +24,7 @@ CheckOptions:
     ^::(aligned_alloc|calloc|malloc|realloc)$;^::(fopen|freopen|fread|fwrite|fgets|fseek|fscanf|sscanf)$;
     ^::(remove|rename|strtol|strtoll|strtoul|strtoull|strtod)$
 WarningsAsErrors: "*"
-# A new header is checked as a file of its own, and an older one not at all.
+# A new header is checked separately, and an older one not at all.
 HeaderFilterRegex: ^$
 # The compile commands are those of GCC, which also reports the warnings.
 RemovedArgs: [-fzero-init-padding-bits=all]
