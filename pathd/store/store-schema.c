@@ -140,12 +140,10 @@ static int check_version(int64_t version, struct fault *fault)
 			"use the newer pathd that wrote it",
 			(long long)version, VERSION);
 	if (version < OLDEST_VERSION)
-		return fault_set(
-			fault, -ENOTSUP,
-			"state database: schema version %lld is too old (minimum %d); start "
-			"pathd of commit 1704ef02 once to upgrade it, and keep the file: it "
-			"holds this host's ISIDs and fence state",
-			(long long)version, OLDEST_VERSION);
+		return fault_set(fault, -ENOTSUP,
+				 "state database: schema version %lld is too old (minimum %d); "
+				 "keep the file: it holds this host's ISIDs and fence state",
+				 (long long)version, OLDEST_VERSION);
 	return 0;
 }
 
