@@ -245,7 +245,7 @@ int config_objects_add(struct config_objects *config_objects, const char *sectio
 	*declared = (struct config_object){ .kind = sections[i].kind, .line = line };
 	snprintf(declared->file, sizeof(declared->file), "%.*s", CONFIG_OBJECT_FILE_SIZE - 1, file);
 	if (declared->kind == CONFIG_OBJECT_MAP)
-		declared->map.config.no_path = PLANE_NO_PATH_TIMEOUT;
+		declared->map.config.no_path = CONFIG_NO_PATH_DEFAULT;
 	section += strlen(sections[i].prefix);
 	section += strspn(section, " \t");
 	if (parse_name(declared, section, fault) < 0)

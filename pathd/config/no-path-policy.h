@@ -15,20 +15,22 @@ struct map_no_path {
 /** Everything that the no-path policy depends on. */
 struct no_path_input {
 	/* The map's settings. */
-	struct map_no_path configured; /* its timeout may be CONFIG_NO_PATH_AUTO */
+	struct map_no_path configured; /* may have CONFIG_NO_PATH_DEFAULT and CONFIG_NO_PATH_AUTO */
 	bool no_queueing;              /* a command has disabled queueing */
 	bool system;                   /* the map holds the operating system */
 	bool reservation_wanted;       /* persistent reservations are configured for it */
 	uint32_t alua_delay_ms;
 
 	/* The map's state. If all are zero, the result is the policy that pathctl shows. */
-	bool logged_out;      /* an administrator has logged out all paths */
-	bool draining;        /* only the write drain keeps a usable path disabled */
-	bool unmapped;        /* the target has unmapped the LUN on a working session */
-	bool may_switch;      /* a port group switch can provide a path */
-	bool has_reservation; /* persistent reservations are in use */
-	bool revalidating;    /* a path needs only a check or a new table to become usable */
-	uint32_t extra_ms;    /* added to the timeout; see no_path_restart_timeout() */
+	bool logged_out; /* an administrator or the shutdown has logged out all paths */
+	bool draining;   /* only the write drain keeps a usable path disabled */
+	bool unmapped;   /* the target has unmapped the LUN on a working session */
+	bool gone; /* every portal lacks the LUN, or reports its target as absent or forbidden */
+	uint32_t gone_after_ms; /* how long I/O had been queued when either of these began */
+	bool may_switch;        /* a port group switch can provide a path */
+	bool has_reservation;   /* persistent reservations are in use */
+	bool revalidating;      /* a path needs only a check or a new table to become usable */
+	uint32_t extra_ms;      /* added to the timeout; see no_path_restart_timeout() */
 };
 
 /** no_path_configured - return the input for a map of which only the options @map are known. */

@@ -40,6 +40,7 @@ static int attach(struct session *session, const struct login_result *result, st
 							result->fd, fault);
 	if (code == 0)
 		session->nexus.number = config.nexus;
+	no_path_set_target_gone(&session->nexus, false);
 	return code;
 }
 

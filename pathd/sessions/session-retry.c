@@ -37,6 +37,12 @@ static bool is_login_status(const struct fault *fault)
 	       fault->cause <= CAUSE_LOGIN_NO_RESOURCES;
 }
 
+static bool is_target_gone(const struct fault *fault)
+{
+	return fault->cause == CAUSE_LOGIN_NOT_FOUND || fault->cause == CAUSE_LOGIN_REMOVED ||
+	       fault->cause == CAUSE_LOGIN_NOT_ALLOWED;
+}
+
 void session_schedule_retry(struct session *session, enum iscsi_login_retry retry)
 {
 	const uint64_t now_ms = manager_now_ms(session->nexus.manager);
@@ -48,6 +54,8 @@ void session_schedule_retry(struct session *session, enum iscsi_login_retry retr
 				      session->retry.not_before_ms);
 	timer_set(session->retry.timer, session->retry.at_ms);
 	session->nexus.rejected = refused || is_login_status(&session->retry.fault);
+	if (session->retry.fault.code < 0)
+		no_path_set_target_gone(&session->nexus, is_target_gone(&session->retry.fault));
 	session_set_state(session, refused ? MANAGER_SESSION_FAILED : MANAGER_SESSION_RECONNECTING,
 			  logs_error ? session->retry.fault.text : NULL);
 	session->reported |= logs_error;

@@ -258,6 +258,11 @@ static void summarize_impact(const struct problem_draft *draft, struct problem *
 		append(text, "; ", "%zu %s down", down, down == 1 ? "session is" : "sessions are");
 	if (problem->maps.count > 0 && worst->io != PROBLEM_IO_UNKNOWN && *worst->io_text)
 		append_maps(text, &draft->maps, problem->maps.count);
+	if (worst->may_fail_queue)
+		append(text, "; ",
+		       "`pathctl map set %s --no-path fail` fails the I/O and discards unwritten "
+		       "data, until you repeat it with auto",
+		       problem->maps.count == 1 ? worst->map : "MAP");
 	problem->impact = text_copy(text);
 }
 

@@ -43,6 +43,7 @@ struct problem_effect {
 	enum problem_io io;
 	char io_text[200];        /* "": the reason already states it */
 	const char *interface;    /* of all usable paths; NULL: they have no common one */
+	bool may_fail_queue;      /* I/O is queued without a limit, and a command may fail it */
 	uint32_t stalled_session; /* for a stall; 0: unknown */
 };
 

@@ -25,7 +25,7 @@ static void check_error_message(const struct fault *fault)
 static void check_map(const struct config_map *map)
 {
 	assert(map->failback <= POLICY_FAILBACK_MANUAL);
-	assert(map->no_path <= PLANE_NO_PATH_QUEUE);
+	assert(map->no_path <= CONFIG_NO_PATH_DEFAULT);
 	assert(map->no_path_timeout_ms <= 86400000);
 	assert(!map->policy || policy_find(map->policy->name) == map->policy);
 	assert(strnlen(map->name_prefix, sizeof(map->name_prefix)) < sizeof(map->name_prefix));

@@ -38,7 +38,7 @@ equals "ping --count prints one document on each line" "$(ctl ping 127.0.0.1 --c
 # ---- units and names ----
 
 refused "a time without a unit is refused, with the right form" "300s" 2 ctl map set "$map" --no-path 300
-equals "the refused command has changed nothing" "$(map_field "$map" no_path_timeout_ms)" 900000
+equals "the refused command has changed nothing" "$(map_field "$map" no_path)" queue
 refused "a time with a unit is accepted, and the result is printed" "without a path: queue for 5min" 0 ctl map set "$map" --no-path 300s
 refused "map show prints the time with its unit" "queue for 5min" 0 ctl map show "$map"
 check_json "rescan accepts a volume" 0 '.devices | length > 0' ctl rescan "$map"
@@ -90,8 +90,8 @@ for line in 'no-path-timeout = 30' 'rr-min-io = 8'; do
 	refused "$key: the check fails" "$key.*pathd.conf:3" 3 check_config
 	check "$key: the daemon starts, and the status reports the line" has_problem configuration-invalid "$key.*pathd.conf:3"
 	check "$key: the login is restored" wait_until 20 has_usable "$map" 1
-	equals "$key: the other lines and the default timeout apply" \
-		"$(map_field "$map" policy) $(map_field "$map" no_path_timeout_ms)" "failover 900000"
+	equals "$key: the other lines and the default no-path policy apply" \
+		"$(map_field "$map" policy) $(map_field "$map" no_path)" "failover queue"
 	refused "$key: a reload fails" "$key" 1 ctl reload
 	sed -i 3d "$work/pathd.conf"
 	check "$key: a reload succeeds without the line" ctl reload

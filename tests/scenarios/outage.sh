@@ -22,7 +22,7 @@ map_state_is() { [ "$(map_field "$map" state)" = "$1" ]; }
 start_traffic 3000 || exit 1
 proxy all down >/dev/null
 check "all paths down: the map queues" wait_until 5 eval '[ "$(map_field "$map" state)" = queueing ]'
-check "all paths down: status shows the 15-minute no-path timeout" grep -Eq " (900|8[0-9][0-9]) s; .*map $map " <<<"$(ctl status)"
+check "all paths down: status names the command that fails the I/O" grep -q "pathctl map set $map --no-path fail" <<<"$(ctl status)"
 proxy all pass >/dev/null
 check "all paths down: I/O completes afterwards" io_completes
 stop_traffic "all paths down: no I/O error"

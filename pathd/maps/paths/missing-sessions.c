@@ -134,10 +134,27 @@ static bool lacks_lun(const struct nexus *nexus, const struct map_record *record
 {
 	const struct path *path;
 
+	if (!nexus_has_listed_luns(nexus))
+		return false;
 	list_for_each(path, &nexus->paths, node)
 		if (strcmp(path->dsm.lun.identity.wwid, record->stored.wwid) == 0)
 			return false;
-	return nexus_has_listed_luns(nexus);
+	return true;
+}
+
+bool map_record_is_gone(const struct manager *manager, const struct map_record *record)
+{
+	const struct nexus *nexus;
+	bool found = false;
+
+	list_for_each(nexus, &manager->maps->nexuses, node) {
+		if (!nexus_should_provide_path(nexus, record))
+			continue;
+		if (!nexus->target_gone && !lacks_lun(nexus, record))
+			return false;
+		found = true;
+	}
+	return found;
 }
 
 static bool all_sessions_lack_lun(const struct manager *manager, const struct map_record *record)
@@ -161,8 +178,10 @@ static void abandon_maps_without_lun(const struct nexus *nexus)
 	list_for_each(record, &manager->maps->records, node)
 		if (host && !record->map && nexus_should_provide_path(nexus, record) &&
 		    host->map_unadopted(manager->plane, map_dm_wwid(record), &found) &&
-		    all_sessions_lack_lun(manager, record))
+		    all_sessions_lack_lun(manager, record)) {
+			no_path_set_preexisting(manager, record);
 			host->map_abandon(manager->plane, map_dm_wwid(record), false);
+		}
 }
 
 void nexus_update_missing(struct nexus *nexus)

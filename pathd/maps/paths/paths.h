@@ -30,6 +30,11 @@ bool nexus_is_unreachable(const struct nexus *nexus);
 bool nexus_port_has_failed(const struct nexus *nexus);
 /** Returns whether @nexus is wanted, and its target has presented the LUN before. */
 bool nexus_should_provide_path(const struct nexus *nexus, const struct map_record *record);
+/**
+ * Returns whether every session that should present the LUN either lacks it, or has a target that
+ * is absent or forbidden. Returns false if there is no such session.
+ */
+bool map_record_is_gone(const struct manager *manager, const struct map_record *record);
 /** Returns whether the LUN may still appear on a session that has not been scanned yet. */
 bool map_record_is_awaited(const struct manager *manager, const struct map_record *record);
 /**

@@ -125,7 +125,7 @@ start_daemons() {
 		start_originals < <(multipath_conf $((no_path_s - 15))) # iscsid takes 15 s to fail a path
 	else
 		[ "$has_plain_disk" = no ] || printf '[claim]\nfind-multipaths = yes\n' >"$work/pathd.conf"
-		[ "$no_path_s" = 900 ] || printf '[map]\nno-path-timeout = %ds\n' "$no_path_s" >>"$work/pathd.conf"
+		[ "$no_path_s" = 86400 ] || printf '[map]\nno-path-timeout = %ds\n' "$no_path_s" >>"$work/pathd.conf"
 		start_pathd
 		supervisor=$pathd_pid
 	fi

@@ -26,7 +26,7 @@ connections() { in_target ss -Htn state established | awk '{ print $3, $4 }' | s
 settings() {
 	ctl node show --json | jq -c .name
 	ctl session list --json | jq -c '[.sessions[] | [.id, .target, .portal, .isid, .persistent]] | sort'
-	ctl map list --json | jq -c '[.maps[] | [.name, .alias, .wwid, .policy, .failback, .no_path]] | sort'
+	ctl map list --json | jq -c '[.maps[] | [.name, .alias, .wwid, .policy, .failback]] | sort'
 	ctl path list --json | jq -c '[.paths[] | [.name, .map, .device, .role, .preferred, .weight]] | sort'
 	ctl portal list --names
 	ctl persistent list --json | jq -c '[.records[] | [.target, .portal, .auth]] | sort'

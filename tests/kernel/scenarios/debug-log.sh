@@ -35,7 +35,7 @@ logs "the offered keys" 'login 10.0.1.2:3260 .*: sent: .* MaxBurstLength=[0-9]'
 logs "the target's keys" 'login 10.0.1.2:3260 .*: received: .* MaxBurstLength=[0-9]'
 logs "the target's authentication" 'login .*: received: .*status=0x0000.* CHAP_R='
 logs "a command with its data" 'scsi 1:0: probe: INQUIRY \[1200.*GOOD after [0-9.]+ ms.*4c494f2d4f5247'
-logs "a netlink parameter" 'netlink: .*RECOVERY_TIMEOUT=6: ok'
+logs "a netlink parameter" 'netlink: .*RECOVERY_TIMEOUT=30: ok'
 logs "a sysfs write" 'sysfs: .*/scan: ok'
 logs "the table" 'dm .*: table: .*queue-length'
 ctl scsi "$map" cdb 28000000000000000100 >&2

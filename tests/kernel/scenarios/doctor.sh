@@ -87,10 +87,6 @@ doctor_reports "doctor warns about queue_if_no_path_timeout_secs" "^warning: que
 follow_advice queue_if_no_path_timeout_secs
 
 ctl map set "$map" --no-path queue
-doctor
-doctor_reports "doctor notes a map that queues indefinitely" "^note: map $map: no-path = queue"
-follow_advice "map $map"
-ctl map set "$map" --no-path queue
 kill_pathd
 doctor
 doctor_reports "doctor warns about a queueing map while no daemon runs" "^warning: map $map: .*fail_if_no_path"

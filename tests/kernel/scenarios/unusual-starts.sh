@@ -57,6 +57,8 @@ done
 # ---- swap space ----
 
 no_path() { ctl map show "$map" | grep -o 'without a path: .*'; }
+printf '[map]\nno-path = timeout\n' >>"$work/pathd.conf"
+ctl reload >&2
 check "the map has a timeout" wait_until 3 eval '[[ $(no_path) == *"then fail"* ]]'
 mkswap -q "/dev/mapper/$map"
 check "it is used as swap space" swapon "/dev/mapper/$map"

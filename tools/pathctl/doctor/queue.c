@@ -93,26 +93,6 @@ static void check_unmanaged_maps(struct doctor *doctor)
 	machine_each(doctor, "/sys/block/dm-*", check_unmanaged_map, NULL);
 }
 
-static void check_indefinite_queueing(struct doctor *doctor)
-{
-	char what[200];
-	char remedy[240];
-
-	for (size_t i = 0; i < length_of(doctor->maps, "maps"); i++) {
-		struct json_object *map = element_of(doctor->maps, "maps", i);
-
-		if (strcmp(text_of(map, "no_path"), "queue") != 0)
-			continue;
-		snprintf(what, sizeof(what), "map %s", text_of(map, "name"));
-		snprintf(remedy, sizeof(remedy), "`pathctl map set %s --no-path 15min`",
-			 text_of(map, "name"));
-		add_finding(
-			doctor, LEVEL_NOTE, what, remedy,
-			"no-path = queue: if all paths fail, I/O is queued indefinitely, and the "
-			"waiting processes cannot be killed");
-	}
-}
-
 /* dm-multipath has its own queueing timeout. It applies to all maps and is off by default. */
 static void check_kernel_timer(struct doctor *doctor)
 {
@@ -158,7 +138,6 @@ static void check_hung_task_panic(struct doctor *doctor)
 
 const struct check queue_checks[] = {
 	{ check_unmanaged_maps },
-	{ check_indefinite_queueing },
 	{ check_kernel_timer },
 	{ check_hung_task_panic },
 	{ 0 },

@@ -6,7 +6,6 @@
 
 #include "base/cleanup.h"
 
-#include "config/config.h"
 #include "decisions.h"
 #include "import.h"
 #include "lib/json.h"
@@ -31,21 +30,6 @@ static bool is_from_multipath_conf(const struct plan_setting *setting)
 }
 
 /* ---- pathd's own files ---- */
-
-static void read_own_settings(struct plan *own, const char *root)
-{
-	glob_t files = machine_find("%s" CONFIG_DEFAULT_DIR "/conf.d/*.conf", root);
-
-	import_read(own, root, CONFIG_DEFAULT_FILE);
-	for (size_t i = 0; i < files.gl_pathc; i++) {
-		const char *path = files.gl_pathv[i] + strlen(root);
-
-		if (strcmp(path, IMPORT_FILE) != 0 && strcmp(path, PLAN_PRODUCTS) != 0 &&
-		    strcmp(basename(path), "00-compat.conf") != 0)
-			import_read(own, root, path);
-	}
-	globfree(&files);
-}
 
 /* The more specific section takes precedence, whichever file has it. */
 static bool overrides(const struct plan_setting *setting, const struct plan_setting *own)
@@ -185,7 +169,7 @@ void import_reconvert(struct plan *out, const char *root, const struct effective
 						     .closed_maps = closed_maps };
 
 	import_read(&host.earlier, root, IMPORT_FILE);
-	read_own_settings(&host.own, root);
+	import_read_own(&host.own, root);
 	convert(&converted, root, dump);
 	for (size_t i = 0; i < host.earlier.setting_count; i++) {
 		const struct plan_setting *setting = &host.earlier.settings[i];

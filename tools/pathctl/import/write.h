@@ -53,6 +53,9 @@ int import_make_directories(const char *root, struct fault *fault);
 /** import_read - add the settings of the pathd.conf(5) @file below @root to @plan, if it exists. */
 void import_read(struct plan *plan, const char *root, const char *file);
 
+/** import_read_own - add the settings of pathd.conf and of the drop-ins that no import has written. */
+void import_read_own(struct plan *own, const char *root);
+
 /** import_write_file - replace one file atomically. Blocks. */
 int import_write_file(const char *root, const char *file, const char *text, mode_t mode,
 		      struct fault *fault);

@@ -10,7 +10,8 @@ import random
 import sys
 
 QUIET = 130  # after each episode; a marginal path returns within marginal-hold
-NO_PATH = 900  # the default no-path-timeout
+NO_PATH = 900  # the limit on a host that starts with multipathd
+UNLIMITED = 86400  # longer than any run; stands for the default
 NETWORK_FAULTS = ["black", "black-to", "black-from", "carrier", "refuse", "silent"]
 WORK = ["rescan", "trigger_udev", "restart crash", "restart clean"]
 # The actions of administrator.sh that may overlap any fault, and those that would make a fault worse.
@@ -354,11 +355,12 @@ def print_plan(seed, rounds=5):
     is_random = seed not in CASES
     rng, now = random.Random(int(seed) if is_random else 0), 5
     topology, paths, episodes = choose(rng, int(rounds)) if is_random else CASES[seed]
+    # In that case, the paths keep returning, and only a deadline ends the requests.
+    no_path = 10 if seed == "frames" else UNLIMITED
     if is_random and int(seed) % 4 == 0:
+        no_path = NO_PATH
         episodes[0] = migration  # the host starts with iscsid and multipathd
     has_plain_disk = seed.startswith("plain") or (is_random and topology != "gateways" and rng.random() < 0.4)
-    # The logins of that case would take too long until the default deadline.
-    no_path = 10 if seed == "frames" else NO_PATH
     print(topology, paths, "yes" if has_plain_disk else "no", no_path)
     for number, episode in enumerate(episodes, 1):
         events = list(episode(rng, range(1, paths + 1)))

@@ -279,7 +279,7 @@ static void empty_file_gives_defaults(void **state)
 	assert_int_equal(config->chap.algorithms, 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8);
 	assert_int_equal(config->chap.exceptions, 0);
 	assert_null(config->map.policy);
-	assert_int_equal(config->map.no_path, PLANE_NO_PATH_TIMEOUT);
+	assert_int_equal(config->map.no_path, CONFIG_NO_PATH_DEFAULT);
 	assert_int_equal(config->nbd.socket_mode, 0);
 }
 

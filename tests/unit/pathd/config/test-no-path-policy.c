@@ -15,8 +15,10 @@
 #define FAIL { PLANE_NO_PATH_FAIL, 0 }
 #define QUEUE { PLANE_NO_PATH_QUEUE, 0 }
 #define TIMEOUT(ms) { PLANE_NO_PATH_TIMEOUT, ms }
+#define DEFAULT(ms) { CONFIG_NO_PATH_DEFAULT, ms }
 /* clang-format on */
 #define AUTO TIMEOUT(CONFIG_NO_PATH_AUTO)
+#define UNSET DEFAULT(CONFIG_NO_PATH_AUTO)
 #define WITH(setting, ...)                         \
 	{                                          \
 		.configured = setting, __VA_ARGS__ \
@@ -27,6 +29,20 @@ static const struct row {
 	struct no_path_input input;
 	struct map_no_path expected;
 } rows[] = {
+	{ "the default queues without a limit", WITH(UNSET), QUEUE },
+	{ "the default uses no-path-timeout if that is set", WITH(DEFAULT(5000)), TIMEOUT(5000) },
+	{ "the default is 60 s with reservations", WITH(UNSET, .reservation_wanted = true),
+	  TIMEOUT(60000) },
+	{ "the default ends 60 s after the LUN was unmapped",
+	  WITH(UNSET, .unmapped = true, .gone_after_ms = 2000000), TIMEOUT(2060000) },
+	{ "the default ends 15 minutes after the target has gone",
+	  WITH(UNSET, .gone = true, .gone_after_ms = 2000000), TIMEOUT(2900000) },
+	{ "the default queues on a system map whose target has gone",
+	  WITH(UNSET, .system = true, .gone = true), QUEUE },
+	{ "a target that has gone keeps queue", WITH(QUEUE, .gone = true), QUEUE },
+	{ "a target that has gone does not extend a written timeout",
+	  WITH(AUTO, .gone = true, .gone_after_ms = 7), TIMEOUT(900000) },
+
 	{ "fail is kept", WITH(FAIL), FAIL },
 	{ "queue is kept", WITH(QUEUE), QUEUE },
 	{ "an explicit timeout is kept",

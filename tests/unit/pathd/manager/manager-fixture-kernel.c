@@ -491,12 +491,13 @@ static bool lun_stalled(struct plane *plane, uint32_t session_id, uint64_t lun)
 static void map_expect(struct plane *plane, const char *identity, enum plane_no_path no_path,
 		       uint32_t no_path_timeout_ms)
 {
-	assert_int_equal(no_path, the_fixture->kernel.expects_no_queueing ? PLANE_NO_PATH_FAIL
-				  : system_maps_have(&the_fixture->system_maps, identity)
-					  ? PLANE_NO_PATH_QUEUE
-					  : PLANE_NO_PATH_TIMEOUT);
+	assert_int_equal(no_path == PLANE_NO_PATH_FAIL, the_fixture->kernel.expects_no_queueing);
+	if (system_maps_have(&the_fixture->system_maps, identity))
+		assert_int_equal(no_path, PLANE_NO_PATH_QUEUE);
 	the_fixture->kernel.expected_maps++;
-	the_fixture->kernel.expected_timeout_ms = no_path_timeout_ms;
+	the_fixture->kernel.expected_timeout_ms = no_path == PLANE_NO_PATH_TIMEOUT
+							  ? no_path_timeout_ms
+							  : 0;
 }
 
 static void kernel_map_remove(struct plane *plane, uint32_t map_id, bool force)

@@ -184,8 +184,8 @@ struct fixture_kernel {
 	unsigned int held_for;          /* the disk is free after this many checks; 0: never */
 	unsigned int disks_unknown;     /* this many check_disks() calls return -EAGAIN */
 	unsigned int expected_maps;
-	uint32_t expected_timeout_ms;
-	char expected_wwid[128]; /* WWID from the last lun_expect(); "": none or cancelled */
+	uint32_t expected_timeout_ms; /* 0: no limit */
+	char expected_wwid[128];      /* WWID from the last lun_expect(); "": none or cancelled */
 	uint32_t removals[8];
 	size_t removal_count;
 	char udev_identity[264];

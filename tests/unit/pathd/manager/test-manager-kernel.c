@@ -633,7 +633,26 @@ static void the_manager_closes_while_a_logout_waits(void **state)
 	fixture_restart(fixture);
 	fixture_run(fixture, has_four_up);                  /* the logout was dropped */
 	assert_int_equal(fixture->kernel.expected_maps, 1); /* announced before it is published */
-	assert_int_equal(fixture->kernel.expected_timeout_ms, 900000);
+	assert_int_equal(fixture->kernel.expected_timeout_ms, 0);
+}
+
+static bool preexisting_map_has_a_limit(struct fixture *fixture)
+{
+	return fixture->kernel.expected_timeout_ms != 0;
+}
+
+static void preexisting_map_gets_a_limit_if_every_portal_forbids_the_login(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	for (uint32_t id = 1; id <= FIXTURE_PORTALS; id++) {
+		fixture->portals[id - 1].behavior = FIXTURE_DENIES;
+		fixture_lose(fixture, id, PLANE_DOWN_RESET);
+	}
+	fixture_restart(fixture);
+	fixture_run(fixture, preexisting_map_has_a_limit);
+	assert_in_range(fixture->kernel.expected_timeout_ms, 900000, 960000);
 }
 
 static bool has_a_map(struct fixture *fixture)
@@ -956,10 +975,10 @@ static void unmapped_lun_gets_short_no_path_timeout(void **state)
 	fixture->events->unit_attention(fixture->manager, 1, 0, 0x3f, 0x0e);
 	fixture_run(fixture, lun_1_has_no_path);
 	assert_int_equal(fixture_map(fixture, "mpath1")->no_path_timeout_ms, 60000);
-	assert_int_equal(fixture_map(fixture, "mpath0")->no_path_timeout_ms, 900000);
+	assert_int_equal(fixture_map(fixture, "mpath0")->no_path, PLANE_NO_PATH_QUEUE);
 }
 
-static void lun_missing_after_relogin_keeps_no_path_timeout(void **state)
+static void lun_missing_after_relogin_queues_for_15_minutes(void **state)
 {
 	struct fixture *fixture = *state;
 
@@ -967,7 +986,8 @@ static void lun_missing_after_relogin_keeps_no_path_timeout(void **state)
 	fixture->luns[1].present = false;
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
 	fixture_run(fixture, lun_1_has_no_path);
-	assert_int_equal(fixture_map(fixture, "mpath1")->no_path_timeout_ms, 900000);
+	fixture_run(fixture, NULL);
+	assert_in_range(fixture_map(fixture, "mpath1")->no_path_timeout_ms, 900000, 901000);
 }
 
 static bool all_paths_are_replaced(struct fixture *fixture)
@@ -1312,6 +1332,7 @@ int main(void)
 		KERNEL_ROW(logout_all_keeps_session_with_disk_in_use),
 		KERNEL_ROW(directly_used_disk_is_not_a_remaining_path),
 		KERNEL_ROW(the_manager_closes_while_a_logout_waits),
+		KERNEL_ROW(preexisting_map_gets_a_limit_if_every_portal_forbids_the_login),
 		KERNEL_ROW(rescan_recreates_a_removed_map),
 		KERNEL_ROW(map_load_error_is_reported_once_per_table),
 		KERNEL_ROW(repeated_repairs_are_one_problem),
@@ -1327,7 +1348,7 @@ int main(void)
 		KERNEL_ROW(disks_of_unmapped_lun_are_deleted),
 		KERNEL_ROW(path_with_a_deleted_disk_fails_until_it_has_a_new_one),
 		KERNEL_ROW(unmapped_lun_gets_short_no_path_timeout),
-		KERNEL_ROW(lun_missing_after_relogin_keeps_no_path_timeout),
+		KERNEL_ROW(lun_missing_after_relogin_queues_for_15_minutes),
 		KERNEL_ROW(replaced_lun_gets_new_disks_and_map),
 		KERNEL_ROW(udev_wwid_mismatch_is_reported_once),
 		KERNEL_ROW(restarted_probe_reports_no_wwid_mismatch),

@@ -82,19 +82,63 @@ static bool the_map_queues(struct fixture *fixture)
 }
 
 /* File systems survive a delay, but not an I/O error. */
-static void map_queues_for_15_minutes_by_default(void **state)
+static void run_for_ms(struct fixture *fixture, uint64_t ms)
 {
-	struct fixture *fixture = *state;
-	const uint64_t begun_us = wall_clock_us();
-	uint64_t held_until_us;
+	const uint64_t end_us = now_us(fixture) + ms * 1000;
 
-	fixture_log_in(fixture, NULL);
-	assert_string_equal(fixture_map_field(fixture, "held_until_us"), "");
+	while (now_us(fixture) < end_us)
+		assert_true(sd_event_run(fixture->event, 10000000) >= 0);
+}
+
+static void lose_all_paths(struct fixture *fixture)
+{
 	for (unsigned int i = 0; i < FIXTURE_PORTALS; i++)
 		fixture->portals[i].behavior = FIXTURE_REFUSES;
 	for (uint32_t i = 1; i <= 4; i++)
 		fixture_lose(fixture, i, PLANE_DOWN_RESET);
 	fixture_run(fixture, the_map_queues);
+}
+
+static bool the_map_has_a_deadline(struct fixture *fixture)
+{
+	return *fixture_map_field(fixture, "held_until_us") != '\0';
+}
+
+static void map_queues_until_every_portal_forbids_the_login(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->session.reconnect_max_ms = 20000;
+	fixture_log_in(fixture, NULL);
+	lose_all_paths(fixture);
+	for (unsigned int i = 1; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = FIXTURE_DENIES;
+	run_for_ms(fixture, 20 * 60 * 1000);
+	assert_string_equal(fixture_map_field(fixture, "no_path"), "queue");
+	assert_false(the_map_has_a_deadline(fixture));
+
+	/* The outage so far does not count. */
+	fixture->portals[0].behavior = FIXTURE_DENIES;
+	run_for_ms(fixture, 50 * 1000);
+	assert_string_equal(fixture_map_field(fixture, "no_path_timeout_ms"), "900000");
+	assert_in_range(strtoull(fixture_map_field(fixture, "held_until_us"), NULL, 10),
+			wall_clock_us() + 840000000, wall_clock_us() + 900000000);
+
+	fixture->portals[0].behavior = FIXTURE_FAILS;
+	run_for_ms(fixture, 10 * 60 * 1000);
+	assert_false(the_map_has_a_deadline(fixture));
+}
+
+static void written_timeout_queues_for_15_minutes(void **state)
+{
+	struct fixture *fixture = *state;
+	const uint64_t begun_us = wall_clock_us();
+	uint64_t held_until_us;
+
+	fixture->config->map.no_path = PLANE_NO_PATH_TIMEOUT;
+	fixture_log_in(fixture, NULL);
+	assert_false(the_map_has_a_deadline(fixture));
+	lose_all_paths(fixture);
 	assert_string_equal(fixture_map_field(fixture, "no_path"), "timeout");
 	assert_string_equal(fixture_map_field(fixture, "no_path_timeout_ms"), "900000");
 	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, 15 * 60 * 1000);
@@ -136,15 +180,14 @@ static void set_no_path(struct fixture *fixture, const struct manager_map_option
 
 static void no_path_setting_can_be_reset_to_auto(void **state)
 {
-	const enum plane_no_path queue = PLANE_NO_PATH_QUEUE;
+	const enum plane_no_path fail = PLANE_NO_PATH_FAIL;
 	struct fixture *fixture = *state;
 
 	fixture_log_in(fixture, NULL);
-	set_no_path(fixture, &(struct manager_map_options){ .no_path = &queue });
-	assert_string_equal(fixture_map_field(fixture, "no_path"), "queue");
+	set_no_path(fixture, &(struct manager_map_options){ .no_path = &fail });
+	assert_string_equal(fixture_map_field(fixture, "no_path"), "fail");
 	set_no_path(fixture, &(struct manager_map_options){ .no_path_auto = true });
-	assert_string_equal(fixture_map_field(fixture, "no_path"), "timeout");
-	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, 15 * 60 * 1000);
+	assert_string_equal(fixture_map_field(fixture, "no_path"), "queue");
 }
 
 static void write_drain_of_dead_portal_uses_another_portal(void **state)
@@ -1037,7 +1080,8 @@ int main(void)
 		ROW(drain_through_another_portal_keeps_a_required_digest),
 		ROW(lost_session_reconnects_with_new_nexus_number),
 		ROW(map_with_a_failed_path_is_degraded),
-		ROW(map_queues_for_15_minutes_by_default),
+		ROW(map_queues_until_every_portal_forbids_the_login),
+		ROW(written_timeout_queues_for_15_minutes),
 		ROW(map_with_reservations_queues_for_60_seconds),
 		ROW(configured_timeout_applies_with_reservations),
 		ROW(no_path_setting_can_be_reset_to_auto),

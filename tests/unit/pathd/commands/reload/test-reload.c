@@ -322,7 +322,8 @@ static void shorter_no_path_timeout_starts_at_reload(void **state)
 	}
 	fixture_run(fixture, all_down_for_50_ms);
 	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_QUEUE);
-	load_config(fixture, login_config(fixture, ""));
+	snprintf(text, sizeof(text), "%s[map]\nno-path = timeout\n", login_config(fixture, ""));
+	load_config(fixture, text);
 	fixture_run(fixture, NULL);
 	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_TIMEOUT);
 	assert_true(fixture_map(fixture, NULL)->no_path_timeout_ms >= PLANE_NO_PATH_MS + 50);

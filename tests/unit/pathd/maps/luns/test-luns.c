@@ -313,7 +313,7 @@ static void externally_removed_map_returns_after_a_rescan_and_queues_again(void 
 	assert_int_equal(count_maps(fixture), LUN_COUNT - 1);
 	rescan(fixture);
 	assert_int_equal(count_maps(fixture), LUN_COUNT);
-	assert_int_equal(fixture_map(fixture, name)->no_path, PLANE_NO_PATH_TIMEOUT);
+	assert_int_equal(fixture_map(fixture, name)->no_path, PLANE_NO_PATH_QUEUE);
 }
 
 /* ---- attach and detach ---- */

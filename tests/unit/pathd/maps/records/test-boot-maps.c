@@ -130,6 +130,7 @@ static void iscsi_map_is_recorded_only_if_it_is_a_system_map(void **state)
 {
 	struct fixture *fixture = start(state, 0, NULL, false);
 
+	fixture->config->map.no_path = PLANE_NO_PATH_TIMEOUT;
 	fixture_log_in(fixture, NULL);
 	assert_string_equal(recorded_entry(fixture), "none");
 	assert_int_equal(fixture_map(fixture, NULL)->no_path, PLANE_NO_PATH_TIMEOUT);

@@ -519,9 +519,7 @@ static void missing_capabilities_and_low_limits_are_reported(void **state)
 	      "portal of the group, or put the target's ports into one portal group; otherwise, "
 	      "increase reinstate-timeout\n"
 	      "ok: plane: the kernel data plane is in use\n" GOOD_KERNEL NO_CONFLICTS GOOD_UDEV
-	      "note: map data: no-path = queue: if all paths fail, I/O is queued "
-	      "indefinitely, and the waiting processes cannot be killed: `pathctl map set "
-	      "data --no-path 15min`\n" GOOD_QUEUES
+		      GOOD_QUEUES
 	      "warning: open files: the daemon's limit is 4096, which is too low for 8192 "
 	      "sessions: set LimitNOFILE=65536 in pathd.service\n"
 	      "note: memory: the OOM killer may kill the daemon (oom_score_adj 0): set "

@@ -352,6 +352,18 @@ static void multipath_conf_options_are_converted(void **state)
 
 /* ---- complete configurations ---- */
 
+static void default_of_multipathd_limits_the_queueing_unless_pathd_has_a_setting(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 }, with_own = { 0 };
+
+	put_file(*state, "etc/multipath.conf", "defaults {\nverbosity 3\n}");
+	free(import(*state, &plan));
+	assert_true(plan_has(&plan, "map", "no-path", "timeout"));
+	put_file(*state, "etc/pathd/pathd.conf", "[map]\nno-path = queue\n");
+	free(import(*state, &with_own));
+	assert_null(plan_get(&with_own, "map", "no-path"));
+}
+
 static void keys_of_single_maps_are_converted(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
@@ -1468,6 +1480,7 @@ int main(void)
 		TEST(node_options_are_converted),
 		TEST(multipath_conf_options_are_converted),
 		TEST(fast_io_fail_tmo_of_queueing_maps_is_only_reported_as_imported),
+		TEST(default_of_multipathd_limits_the_queueing_unless_pathd_has_a_setting),
 		TEST(keys_of_single_maps_are_converted),
 		TEST(portals_of_one_target_become_one_login),
 		TEST(two_interfaces_to_one_portal_are_imported),
