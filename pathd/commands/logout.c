@@ -26,6 +26,7 @@
 #include "maps/paths/paths.h"
 #include "maps/records/records.h"
 #include "util/memory.h"
+#include "util/run-state.h"
 
 #define FIRST_POLL_MS 20
 #define POLL_INTERVAL_MS 100
@@ -610,6 +611,8 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 
 	if (!fault)
 		fault = &own;
+	if (which->all && !which->dry_run && run_state_host_is_stopping(manager->setup.run_state))
+		no_path_end_for_shutdown(manager);
 	code = check_logout(manager, which, fault);
 	if (code == -ENOENT && which->target && check_name(manager, which->target, fault) < 0)
 		return fault->code;

@@ -83,8 +83,10 @@ for ((i = 0; i < 60; i++)); do
 	sleep 1
 done
 refused "pathd-shutdown does not wait indefinitely for a continuous writer" "No such process" 1 kill -0 $script
-equals "queueing is disabled on a map without paths, except on the root map and multipathd's" "$(grep -v pathctl "$work/bin/calls" | sort -u)" \
-	"lost fail_if_no_path"
+equals "queueing is disabled on a map without paths, except on the root map and multipathd's" \
+	"$(sed '/pathctl/,$d' "$work/bin/calls" | sort -u)" "lost fail_if_no_path"
+check "it is disabled on a working map only after the logout" grep -qx "busy fail_if_no_path" "$work/bin/calls"
+equals "the root map and multipathd's still queue" "$(grep -E '^(root|other) ' "$work/bin/calls")" ""
 equals "pathd-shutdown runs logout --all" "$(grep pathctl "$work/bin/calls")" "pathctl logout --all"
 
 # ---- a slow host, on which "first" can be removed only after "slow" ----

@@ -69,6 +69,13 @@ if [ "$1" = init ]; then
 		RemainAfterExit=yes
 		ExecStop=/bin/sh -c "sleep 2; echo the last word >/mnt/plain/last"
 	UNIT
+	# As pathd(8) describes. shutdown-outage.sh has the default, in virtual time.
+	mkdir /etc/systemd/system/pathd-shutdown.service.d
+	unit pathd-shutdown.service.d/override.conf <<-UNIT
+		[Service]
+		ExecStop=
+		ExecStop=/usr/libexec/pathd-shutdown 10
+	UNIT
 	become_systemd "$here/shutdown.sh"
 fi
 
@@ -132,7 +139,6 @@ prepare() {
 		--bitmap=none --assume-clean --raid-devices=2 "$half" "$device" && mount_at mirror /dev/md0' || return
 	check "a map of the target that will fail is mounted with _netdev" eval \
 		'wait_until 30 find_device cccc0003 && mount_at lost "$device" -o _netdev' || return
-	check "no-path is set to queue on the _netdev map" ctl map set "$(dmsetup info -c --noheadings -o name "$device")" --no-path queue
 }
 prepare
 if [ -n "${scenario_failed:-}" ]; then
