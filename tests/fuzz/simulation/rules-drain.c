@@ -9,9 +9,10 @@
 
 #define REINSTATE_MS 5000 /* if the portal refuses the login */
 #define LOGIN_MS 25000    /* from the last response, if the portal does not respond to the login */
-#define BARRIER_MS 240000 /* while a barrier is outstanding */
-#define MINIMUM_MAX_MS 14000 /* the minimum wait after a silence of path-timeout */
-#define EARLY_MS 1100        /* tolerance: the drain has a timer tick of 1 s */
+#define VERIFIED_LOGIN_MS 50000 /* the same on a verified target */
+#define BARRIER_MS 240000       /* while a barrier is outstanding */
+#define MINIMUM_MAX_MS 14000    /* the minimum wait after a silence of path-timeout */
+#define EARLY_MS 1100           /* tolerance: the drain has a timer tick of 1 s */
 
 static struct loss *find_loss(struct rules *rules, const struct connection *connection,
 			      uint32_t lun)
@@ -205,7 +206,9 @@ static bool has_waited_fully(const struct rules *rules, const struct loss *loss)
 	if (has_outstanding_barrier(rules, loss))
 		return now_ms >= loss->began_ms + BARRIER_MS;
 	return loss->counted_ms + EARLY_MS >= REINSTATE_MS &&
-	       (loss->refused || now_ms >= loss->connection->received_ms + LOGIN_MS);
+	       (loss->refused ||
+		now_ms >= loss->connection->received_ms +
+				  (rules->scenario->unverified ? LOGIN_MS : VERIFIED_LOGIN_MS));
 }
 
 void drain_on_warning(struct rules *rules, uint32_t portal, uint32_t lun)

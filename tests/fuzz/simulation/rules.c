@@ -194,6 +194,14 @@ static uint32_t last_path_ms(const struct scenario *scenario, const struct scena
 	}
 }
 
+/* A verified target that delays the login gets 50 s instead of 25 s. */
+static uint32_t drain_ms_of(const struct scenario *scenario, int kind)
+{
+	const bool delays_login = kind == FAULT_HANG || kind == FAULT_STUCK;
+
+	return effects[kind].drain_ms + (delays_login && !scenario->unverified ? 25000 : 0);
+}
+
 /* If packets begin to vanish during a slow login, the portal has accepted TCP but never responds. */
 static uint32_t drain_ms(const struct scenario *scenario, const struct scenario_fault *fault,
 			 uint32_t portal)
@@ -203,9 +211,10 @@ static uint32_t drain_ms(const struct scenario *scenario, const struct scenario_
 
 		if (slow->kind == FAULT_SLOW_LOGIN && fault_affects(slow, portal, 0) &&
 		    fault_is_active(slow, fault->begin_ms))
-			return effects[FAULT_HANG].drain_ms + effects[FAULT_DROP].drain_ms;
+			return drain_ms_of(scenario, FAULT_HANG) + effects[FAULT_DROP].drain_ms;
 	}
-	return MAX_OF(effects[fault->kind].drain_ms, scenario->unverified ? MINIMUM_WAIT_MS : 0);
+	return MAX_OF(drain_ms_of(scenario, fault->kind),
+		      scenario->unverified ? MINIMUM_WAIT_MS : 0);
 }
 
 /* Returns how long the faults may delay @watched, with a reliable path or without any. */
@@ -229,8 +238,9 @@ static uint64_t allowance_ms(const struct rules *rules, uint32_t lun,
 			/* The login of the drain waits for the old commands of all LUNs. */
 			if (scenario->login_waits && watched->met_drain &&
 			    (fault->portals >> portal & 1) && !disturbs(fault, portal, lun))
-				other_ms += fault->kind == FAULT_STUCK ? effect->drain_ms
-								       : slowness_ms(fault);
+				other_ms += fault->kind == FAULT_STUCK
+						    ? drain_ms_of(scenario, FAULT_STUCK)
+						    : slowness_ms(fault);
 			if (!disturbs(fault, portal, lun))
 				continue;
 			count += effect->result != WORKS;

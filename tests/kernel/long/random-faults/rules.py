@@ -15,7 +15,7 @@ from collections import namedtuple
 
 PLAIN_NO_PATH = 120  # the default recovery_tmo of a disk without a map
 COMMAND = 30  # the default command-timeout
-DRAIN = 25  # the default drain-login-timeout
+DRAIN = 50  # the default drain-login-timeout on a verified target
 RECOVERY = 20  # login-timeout and reconnect-max: a repaired path need not work before that
 LEAVE_PATH = 10  # until new I/O avoids a path that completes nothing
 KERNEL_RETRIES = 6 * COMMAND + 10  # of a request that was dispatched before that
@@ -26,7 +26,7 @@ STANDBY = 2
 # How long a fault may delay a request: if another portal can confirm the write drain, and if not.
 DELAYS = {
     "black": (2, 15), "black-to": (2, 15), "black-from": (2, 15), "carrier": (1, 15),
-    "refuse": (1, 5), "portal-down": (1, 5), "target-down": (1, 5), "silent": (11, 25),
+    "refuse": (1, 5), "portal-down": (1, 5), "target-down": (1, 5), "silent": (11, DRAIN),
     "mtu": (11, 25), "large-to": (2, 15), "window": (LEAVE_PATH, LEAVE_PATH),
 }
 # On a connection that iscsid has opened, pathd has no socket, so it detects these faults only this much later.

@@ -423,9 +423,8 @@ static void refusal_does_not_shorten_the_wait_for_a_silent_connection(void **sta
 }
 
 /* The target process hangs, but its kernel accepts connections. */
-static void hung_controller_delays_writes_for_drain_login_timeout(void **state)
+static void check_hung_controller(struct fixture *fixture, uint32_t limit_ms)
 {
-	struct fixture *fixture = *state;
 	uint64_t lost_us;
 
 	fixture->portals[0].tag = 9;
@@ -435,8 +434,21 @@ static void hung_controller_delays_writes_for_drain_login_timeout(void **state)
 	fixture->sessions[1].unresponsive_ms = 10000;
 	fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
 	fixture_run(fixture, session_one_is_drained);
-	assert_elapsed_ms(fixture, lost_us, 25000 - 10000);
+	assert_elapsed_ms(fixture, lost_us, limit_ms - 10000);
 	assert_int_equal(drain_timeouts(fixture, "session"), 1);
+}
+
+static void hung_controller_delays_writes_for_drain_login_timeout(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->config->map.quirks = 0;
+	check_hung_controller(fixture, 25000);
+}
+
+static void hung_controller_of_a_verified_target_delays_writes_for_50_seconds(void **state)
+{
+	check_hung_controller(*state, 50000);
 }
 
 static void fast_io_fail_tmo_extends_the_wait_for_a_hung_controller(void **state)
@@ -444,6 +456,7 @@ static void fast_io_fail_tmo_extends_the_wait_for_a_hung_controller(void **state
 	struct fixture *fixture = *state;
 	uint64_t lost_us;
 
+	fixture->config->map.quirks = 0;
 	fixture->config->map.plane.fast_io_fail_s = 25;
 	fixture->portals[0].tag = 9;
 	fixture_log_in(fixture, NULL);
@@ -1097,6 +1110,7 @@ int main(void)
 		ROW(target_error_delays_writes_only_for_reinstate_timeout),
 		cmocka_unit_test(logout_at_any_moment_does_not_strand_the_login_of_another_session),
 		ROW(hung_controller_delays_writes_for_drain_login_timeout),
+		ROW(hung_controller_of_a_verified_target_delays_writes_for_50_seconds),
 		ROW(fast_io_fail_tmo_extends_the_wait_for_a_hung_controller),
 		ROW(connected_login_is_not_abandoned_before_login_timeout),
 		ROW(write_drain_of_stuck_lun_ends_at_the_hold_limit),

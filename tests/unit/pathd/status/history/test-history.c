@@ -246,7 +246,7 @@ static void resend_after_an_unanswered_login_also_needs_an_acknowledgement(void 
 	struct fixture *fixture = logged_in(state);
 
 	lose_writes(fixture, FIXTURE_PORTAL_UNRESPONSIVE);
-	run_s(fixture, 24); /* a tick of the drain coincides with the login's timeout after 15 s */
+	run_s(fixture, 49); /* a tick of the drain coincides with the login's timeout after 15 s */
 	assert_int_equal(drain_timeouts(fixture, "session"), 0);
 	run_s(fixture, 2);
 	assert_int_equal(unconfirmed_maps(fixture), 1);
