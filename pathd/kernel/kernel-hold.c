@@ -6,13 +6,12 @@
  * dm-multipath would resend unacknowledged writes immediately, and an original write that is still
  * queued in the target could later overwrite newer data. The I/O is released before the next login
  * through the kernel, which would send it on a nexus that has not been verified yet. The kernel's
- * recovery timeout is short so that I/O fails over while the daemon is not running; this file
- * extends it.
+ * recovery timeout applies only while the daemon is stalled or not running; this file extends it
+ * during a drain, and stops it afterwards.
  *
- * The recovery timeout applies to the whole session, and releasing the I/O of the maps fails the I/O of
- * all its disks. So a session with a plain disk, one that is in use without a map, is an exception: it
- * keeps the long timeout, and its I/O waits for the next login as it does under iscsid. Only the
- * writes to LUNs with reservations are released, by deleting their disks.
+ * The recovery timeout applies to the whole session, and ending it fails the I/O of all its disks. So
+ * a session that has a disk without a map stays blocked until the next login or the end of that
+ * disk's wait, as it does under iscsid. kernel-path-release.c then releases the I/O of the maps.
  */
 #include "kernel.h"
 
@@ -25,13 +24,9 @@
 #include "util/log.h"
 #include "util/timer.h"
 
-/*
- * Our limit: extensions last until 16, 48, 112 and 240 s after the failure. If the daemon exits, I/O
- * waits little longer than it already has, and the kernel's five retries last for 4 minutes.
- */
-#define HOLD_EXTEND_S 16U
 #define HOLD_MARGIN_MS 1500U /* extend this early, so that a busy daemon is still in time */
 #define IDLE_CHECK_MS 1000U  /* a later result is ignored, because recovery_tmo may have expired */
+#define PLAIN_POLL_MS 1000U  /* how often a wait for a plain disk checks the maps for I/O */
 #define THROTTLE_AFTER_MS 1000 /* our limit: throttle a LUN if its barrier takes longer */
 
 static uint64_t now_ms(const struct plane *plane)
@@ -72,7 +67,7 @@ static void remove_reason(struct kernel_session *session, enum kernel_hold_reaso
 
 /* ---- the recovery timeout ---- */
 
-/* Returns the recovery_tmo with which no map resends a write too early while no daemon runs. */
+/* Returns the time before which no map may resend a write without a drain. */
 static uint32_t timeout_for_maps(struct plane *plane, const struct kernel_session *session)
 {
 	uint32_t timeout_s = PLANE_RECOVERY_MAPPED_S;
@@ -94,9 +89,18 @@ static uint32_t timeout_for_plain_disks(const struct kernel_session *session)
 	return session->timers.recovery_timeout_s ?: session->plain.timeout_s ?: PLANE_RECOVERY_TIMEOUT_S;
 }
 
+static uint32_t unattended_timeout(struct plane *plane, const struct kernel_session *session)
+{
+	const uint32_t timeout_s = timeout_for_maps(plane, session);
+
+	if (!netlink_sessions_can_release(plane->kernel_sessions, session->session_id))
+		return timeout_s;
+	return MAX_OF(timeout_s, (uint32_t)PLANE_RECOVERY_UNATTENDED_S);
+}
+
 void kernel_hold_update_timeout(struct plane *plane, struct kernel_session *session)
 {
-	const uint32_t maps_s = session->mapped ? timeout_for_maps(plane, session) : 0;
+	const uint32_t maps_s = session->mapped ? unattended_timeout(plane, session) : 0;
 	const uint32_t before_s = kernel_hold_timeout(plane, session);
 	uint32_t plain_s = 0;
 
@@ -125,8 +129,9 @@ void kernel_hold_adopt(struct plane *plane, struct kernel_session *session, bool
 
 	log_debug("hold %u: adopted %s, with a recovery_tmo of %u s", session->session_id,
 		  running ? "while logged in" : "in an outage", found_s);
-	/* A short timeout shows that the previous daemon found no plain disk. */
-	if (found_s <= PLANE_RECOVERY_MAPPED_S && session->has_port)
+	/* The timeout for maps shows that the previous daemon found no plain disk. */
+	if ((found_s <= PLANE_RECOVERY_MAPPED_S || found_s == PLANE_RECOVERY_UNATTENDED_S) &&
+	    session->has_port)
 		kernel_plain_disks_ignore_writes(plane, session);
 	/* In an outage the value may be an extension by extend_hold() instead of a setting. */
 	if (found_s > (running ? PLANE_RECOVERY_MAPPED_S : PLANE_RECOVERY_TIMEOUT_S))
@@ -141,12 +146,31 @@ void kernel_hold_on_excluded(struct plane *plane, struct kernel_session *session
 		kernel_hold_update_timeout(plane, session);
 }
 
-static void start_plain_wait(struct plane *plane, struct kernel_session *session)
+/*
+ * Returns how long the disks without a map wait for a login. One without a known user may still be
+ * open, so it waits as long as under iscsid and multipathd, which first need nop-timeout to detect
+ * a silent failure.
+ */
+static uint64_t plain_wait_ms(struct plane *plane, const struct kernel_session *session,
+			      bool silent)
+{
+	const uint32_t maps_s = timeout_for_maps(plane, session);
+	const uint32_t nop_ms = session->timers.nop_timeout_ms;
+	struct plane_session_stats stats = { 0 };
+
+	if (session->plain.disk[0])
+		return MAX_OF(maps_s, timeout_for_plain_disks(session)) * 1000ULL;
+	if (!silent)
+		return maps_s * 1000ULL;
+	netlink_sessions_stats(plane->kernel_sessions, session->session_id, &stats);
+	return maps_s * 1000ULL + nop_ms - MIN_OF(nop_ms, stats.unresponsive_ms);
+}
+
+static void start_plain_wait(struct plane *plane, struct kernel_session *session, uint64_t wait_ms)
 {
 	add_reason(session, IO_HOLD_PLAIN_DISK);
-	session->hold.plain_until_ms = now_ms(plane) +
-				       kernel_hold_timeout(plane, session) * 1000ULL;
-	timer_set_earlier(plane->hold_timer, session->hold.plain_until_ms);
+	session->hold.plain_until_ms = now_ms(plane) + wait_ms;
+	timer_set_earlier(plane->hold_timer, now_ms(plane) + PLAIN_POLL_MS);
 }
 
 /*
@@ -173,14 +197,22 @@ void kernel_session_update_hold(struct plane *plane, struct kernel_session *sess
 		kernel_plain_disks_check(plane, session);
 	} else {
 		session->plain.disk[0] = '\0';
+		session->plain.has_any = false;
 		disks_restore_schedulers(plane->disks, &session->port);
 	}
 	kernel_hold_update_timeout(plane, session);
 	if (session->plain.disk[0] && session->state == KERNEL_SESSION_DOWN)
-		start_plain_wait(plane, session);
+		start_plain_wait(plane, session, plain_wait_ms(plane, session, false));
 }
 
 /* ---- LUNs with unacknowledged writes ---- */
+
+static bool is_used_directly(struct plane *plane, const struct kernel_session *session,
+			     dev_t device)
+{
+	return !kernel_session_has_only_maps(session) &&
+	       dm_maps_device_has_other_user(plane->kernel_maps, device);
+}
 
 /*
  * For a disk in a map, the map's writes in flight decide. A disk that is used directly may always
@@ -197,8 +229,7 @@ static const char *find_unacked_cause(struct plane *plane, const struct kernel_s
 		return "its map had no active path at the adoption";
 	if (session->mapped && dm_maps_may_write("", device))
 		return "its map may have writes in flight";
-	if (!kernel_session_has_only_maps(session) &&
-	    dm_maps_device_has_other_user(plane->kernel_maps, device))
+	if (is_used_directly(plane, session, device))
 		return "it is in use without a map";
 	return NULL;
 }
@@ -250,7 +281,7 @@ static void check_idle_paths(struct plane *plane, const struct kernel_session *s
 {
 	const struct disk *disk;
 
-	if (!kernel_session_has_only_maps(session) ||
+	if (!session->mapped ||
 	    !netlink_sessions_is_closed(plane->kernel_sessions, session->session_id))
 		return;
 	disks_for_each(disk, plane->disks, &session->port) {
@@ -259,6 +290,7 @@ static void check_idle_paths(struct plane *plane, const struct kernel_session *s
 		const bool is_path = path && path->device == disk->device;
 
 		if (is_path && had_unacked_writes(session, disk->lun) &&
+		    !is_used_directly(plane, session, disk->device) &&
 		    disks_keeps_io(plane->disks, disk->device))
 			dm_path_check_idle(path, session->nexus);
 	}
@@ -414,19 +446,29 @@ void kernel_hold_failed(struct plane *plane, const struct kernel_session *sessio
 	plane->events->session_hold_failed(plane->owner, session->session_id, fault);
 }
 
-/* The first extension covers the whole wait of iscsid, in case the daemon exits during the drain. */
+/* Returns how long iscsid would hold the I/O after a silent failure. */
+static uint32_t silent_hold_s(struct plane *plane, const struct kernel_session *session)
+{
+	const uint32_t foreign_s = netlink_sessions_foreign_timeout(plane->kernel_sessions,
+								    session->session_id);
+
+	return session->timers.nop_timeout_ms / 1000 +
+	       MAX_OF(timeout_for_maps(plane, session), foreign_s);
+}
+
+/*
+ * Extensions last until 30, 60, 120 and 240 s after the failure. If the daemon exits, I/O waits
+ * little longer than it already has, and the kernel's five retries last for 4 minutes.
+ */
 static uint32_t next_extension_s(struct plane *plane, const struct kernel_session *session,
 				 uint64_t now)
 {
 	const uint32_t elapsed_s = (uint32_t)((now - session->hold.since_ms) / 1000);
-	const uint32_t foreign_s = netlink_sessions_foreign_timeout(plane->kernel_sessions,
-								    session->session_id);
-	const uint32_t least_s = session->timers.nop_timeout_ms / 1000 +
-				 MAX_OF(timeout_for_maps(plane, session), foreign_s);
-	uint32_t end_s = HOLD_EXTEND_S;
+	const uint32_t least_s = silent_hold_s(plane, session);
+	uint32_t end_s = PLANE_RECOVERY_UNATTENDED_S;
 
 	while (end_s < least_s || end_s < elapsed_s + PLANE_RECOVERY_MAPPED_S)
-		end_s = 2 * end_s + HOLD_EXTEND_S;
+		end_s *= 2;
 	return end_s - elapsed_s;
 }
 
@@ -445,12 +487,13 @@ static void extend_hold(struct plane *plane, struct kernel_session *session, uin
 		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, more_s);
 	}
 	session->hold.drain_until_ms = now + more_s * 1000ULL;
+	session->hold.extend_ms = session->hold.drain_until_ms - HOLD_MARGIN_MS;
 }
 
 static void report_hold_expired(struct plane *plane, const struct kernel_session *session,
 				uint64_t now)
 {
-	const uint64_t late_ms = now - session->hold.drain_until_ms + HOLD_MARGIN_MS;
+	const uint64_t late_ms = now - session->hold.extend_ms;
 	struct fault fault;
 
 	fault_set(&fault, -ETIME, "pathd was stalled for %llu ms", (unsigned long long)late_ms);
@@ -480,14 +523,33 @@ static void clear_hold(struct plane *plane, struct kernel_session *session,
 	disks_realloc_requests(plane->disks, &session->port);
 }
 
+/* A request can reach a path's disk until the map has failed that path, so this is repeated. */
+static void release_drained_paths(struct plane *plane, const struct kernel_session *session)
+{
+	const struct disk *disk;
+
+	disks_for_each(disk, plane->disks, &session->port)
+		if (!kernel_session_is_draining(session) || !had_unacked_writes(session, disk->lun))
+			kernel_path_release(plane, session, disk);
+}
+
 static void check_plain_wait(struct plane *plane, struct kernel_session *session, uint64_t now)
 {
-	if (session->hold.plain_until_ms > now) {
-		timer_set_earlier(plane->hold_timer, session->hold.plain_until_ms);
+	const bool is_logging_in = session->state != KERNEL_SESSION_DOWN ||
+				   netlink_sessions_is_logging_in(plane->kernel_sessions,
+								  session->session_id);
+	uint64_t next_ms = now + PLAIN_POLL_MS;
+
+	if (now >= session->hold.plain_until_ms && !kernel_session_is_draining(session)) {
+		clear_hold(plane, session, IO_HOLD_PLAIN_DISK, "its wait has expired");
+		kernel_maps_touch_session(plane, session->session_id); /* loads were deferred */
 		return;
 	}
-	clear_hold(plane, session, IO_HOLD_PLAIN_DISK, "recovery_tmo has expired");
-	kernel_maps_touch_session(plane, session->session_id); /* table loads were deferred */
+	if (!is_logging_in)
+		release_drained_paths(plane, session);
+	if (now < session->hold.plain_until_ms)
+		next_ms = MIN_OF(next_ms, session->hold.plain_until_ms);
+	timer_set_earlier(plane->hold_timer, next_ms);
 }
 
 int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
@@ -503,11 +565,10 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
 			continue;
 		if (session->hold.drain_until_ms < now)
 			report_hold_expired(plane, session, now);
-		if (session->hold.drain_until_ms <= now + HOLD_MARGIN_MS)
+		if (session->hold.extend_ms <= now)
 			extend_hold(plane, session, now, "the write drain is still running");
-		timer_set_earlier(plane->hold_timer,
-				  MIN_OF(session->hold.drain_until_ms - HOLD_MARGIN_MS,
-					 throttle_overdue(plane, session, now)));
+		timer_set_earlier(plane->hold_timer, MIN_OF(session->hold.extend_ms,
+							    throttle_overdue(plane, session, now)));
 	}
 	return 0;
 }
@@ -518,96 +579,93 @@ int kernel_hold_on_timer(sd_event_source *source, uint64_t usec, void *owner)
  * Returns that time as it is after the check.
  */
 static uint32_t choose_outage_timeout(struct plane *plane, struct kernel_session *session,
-				      uint32_t kernel_s)
+				      uint32_t kernel_s, bool silent)
 {
 	const uint32_t foreign_s = netlink_sessions_foreign_timeout(plane->kernel_sessions,
 								    session->session_id);
-	uint32_t hold_s;
+	uint64_t wait_ms;
+	uint32_t wait_s;
 
 	if (foreign_s > 0)
 		kernel_s = MIN_OF(kernel_s, foreign_s);
 	remove_reason(session, IO_HOLD_PLAIN_DISK, "the disks are checked again");
 	kernel_plain_disks_check(plane, session);
 	kernel_hold_update_timeout(plane, session);
-	hold_s = kernel_hold_timeout(plane, session);
-	if (!session->plain.disk[0])
-		return MIN_OF(kernel_s, hold_s);
-	if (kernel_s < hold_s)
-		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, hold_s);
-	start_plain_wait(plane, session);
-	return hold_s;
+	kernel_s = MIN_OF(kernel_s, kernel_hold_timeout(plane, session));
+	if (!session->plain.has_any)
+		return kernel_s;
+	wait_ms = plain_wait_ms(plane, session, silent);
+	wait_s = (uint32_t)(wait_ms / 1000);
+	start_plain_wait(plane, session, wait_ms);
+	if (kernel_s >= wait_s)
+		return kernel_s;
+	wait_s = MAX_OF(wait_s, kernel_hold_timeout(plane, session));
+	netlink_sessions_hold_now(plane->kernel_sessions, session->session_id, wait_s);
+	return wait_s;
 }
 
 void kernel_hold_begin(struct plane *plane, struct kernel_session *session, uint32_t kernel_s,
 		       bool silent)
 {
+	const uint32_t found_s = kernel_s;
 	const bool adopted = kernel_s == 0;
 	const uint64_t now = now_ms(plane);
-	bool started_early;
+	uint32_t certain_s;
 
 	if (!session->has_port || session->kind != PLANE_FOUND_ISCSI)
 		return;
 	if (session->mapped && session->removal != KERNEL_REMOVAL_STARTED)
-		kernel_s = choose_outage_timeout(plane, session, kernel_s);
-	if (!kernel_session_has_only_maps(session))
+		kernel_s = choose_outage_timeout(plane, session, kernel_s, silent);
+	if (!session->mapped || session->plain.has_any)
 		netlink_sessions_start_hold(plane->kernel_sessions, session->session_id);
 	find_unacked_luns(plane, session, adopted);
 	add_reason(session, IO_HOLD_WRITE_DRAIN);
+	session->hold.drain_until_ms = now + kernel_s * 1000ULL;
 	if (session->unacked_count == 0) {
 		kernel_hold_end_drain(plane, session, "no LUN has unacknowledged writes");
 		return;
 	}
 	session->hold.since_ms = now;
-	session->hold.drain_until_ms = now + kernel_s * 1000ULL;
-	if (!adopted)
+	/* A stall may have delayed the news of this failure, and used up most of the kernel's time. */
+	certain_s = kernel_session_has_only_maps(session)
+			    ? MIN_OF(kernel_s, timeout_for_maps(plane, session))
+			    : kernel_s;
+	session->hold.extend_ms = now + certain_s * 1000ULL - HOLD_MARGIN_MS;
+	if (!adopted && kernel_s <= found_s) /* not extended yet */
 		check_idle_paths(plane, session);
-	/* pathd detects a silent failure before the kernel would, so the timer has started early. */
-	started_early = silent && kernel_session_has_only_maps(session);
+	if (session->hold.reasons & IO_HOLD_PLAIN_DISK)
+		release_drained_paths(plane, session);
 	if (kernel_s == 0)
 		extend_hold(plane, session, now, "the kernel's remaining time is unknown");
-	else if (started_early)
+	/* pathd detects a silent failure before the kernel would, so the timer has started early. */
+	else if (silent && session->mapped && kernel_s < silent_hold_s(plane, session))
 		extend_hold(plane, session, now, "the connection has failed silently");
-	timer_set_earlier(plane->hold_timer, session->hold.drain_until_ms - HOLD_MARGIN_MS);
+	timer_set_earlier(plane->hold_timer, session->hold.extend_ms);
 }
 
 /*
- * On targets such as tgt, a new login has no reservation key. A write that the kernel resends there
- * gets a conflict, which dm-multipath does not retry. The kernel refuses to set a blocked disk
- * offline, so only deleting it returns its I/O to the map. The probe after the login restores it.
+ * The drain has delayed the login, which a plain disk now needs. pathd cannot release the I/O during
+ * a login, so the kernel's timer must end that disk's wait.
  */
-static void release_protected_writes(struct plane *plane, const struct kernel_session *session)
+static void continue_plain_wait(struct plane *plane, struct kernel_session *session)
 {
-	const struct disk *disk;
+	struct kernel_hold *hold = &session->hold;
+	const uint64_t now = now_ms(plane);
 
-	disks_for_each(disk, plane->disks, &session->port) {
-		const struct kernel_path *path =
-			dm_path_of_lun(plane->kernel_maps, session->session_id, disk->lun, NULL);
-		const bool is_protected = path && path->map->spec.protected &&
-					  dm_map_has_device(path->map, disk->device);
-
-		if (!is_protected || !had_unacked_writes(session, disk->lun))
-			continue;
-		log_debug(
-			"hold %u:%llu: delete the disk to release its writes: the next login may lack the reservation key",
-			session->session_id, lun_number(disk->lun));
-		disks_delete(plane->disks, &session->port, disk->lun);
-	}
-}
-
-bool kernel_hold_is_releasing(void *owner, uint32_t session_id)
-{
-	struct plane *plane = owner;
-	const struct kernel_session *session = kernel_session_find(plane, session_id);
-
-	return session && session->has_port && disks_are_deleting(plane->disks, &session->port);
+	hold->plain_until_ms = MAX_OF(hold->plain_until_ms, now + PLAIN_POLL_MS);
+	if (hold->drain_until_ms > hold->plain_until_ms + HOLD_MARGIN_MS)
+		netlink_sessions_hold_now(plane->kernel_sessions, session->session_id,
+					  (uint32_t)((hold->plain_until_ms - now + 999) / 1000));
 }
 
 void kernel_hold_end_drain(struct plane *plane, struct kernel_session *session, const char *why)
 {
 	kernel_barriers_end(plane, session);
-	if (session->hold.reasons & IO_HOLD_PLAIN_DISK)
-		release_protected_writes(plane, session);
+	if (kernel_session_is_draining(session) && (session->hold.reasons & IO_HOLD_PLAIN_DISK))
+		continue_plain_wait(plane, session);
 	clear_hold(plane, session, IO_HOLD_WRITE_DRAIN, why);
+	if (session->hold.reasons & IO_HOLD_PLAIN_DISK)
+		release_drained_paths(plane, session);
 	/* table loads may have waited for this */
 	if (session->unacked_count > 0)
 		kernel_maps_touch_session(plane, session->session_id);
@@ -627,8 +685,11 @@ void kernel_hold_on_down(struct plane *plane, struct kernel_session *session)
 		session->hold.plain_until_ms = now_ms(plane) + timeout_s * 1000ULL;
 }
 
-void kernel_hold_on_up(struct kernel_session *session)
+void kernel_hold_on_up(struct plane *plane, struct kernel_session *session)
 {
+	/* The deleted disks have rejected requests. */
+	if (session->hold.reasons & IO_HOLD_PLAIN_DISK)
+		disks_realloc_requests(plane->disks, &session->port);
 	session->hold.plain_until_ms = 0;
 	remove_reason(session, IO_HOLD_PLAIN_DISK, "the kernel resends the I/O after the login");
 }
@@ -657,7 +718,7 @@ uint32_t kernel_session_plain_timeout(struct plane *plane, uint32_t session_id, 
 	*until_ms = session ? session->hold.plain_until_ms : 0;
 	if (session && session->has_remote_port)
 		return port_plain_timeout(plane, session, until_ms);
-	if (session && kernel_session_has_only_maps(session))
+	if (session && session->mapped)
 		return timeout_for_plain_disks(session);
 	return netlink_sessions_recovery_timeout(plane->kernel_sessions, session_id);
 }
@@ -674,10 +735,17 @@ size_t kernel_session_unacked_luns(struct plane *plane, uint32_t session_id, uin
 	return count;
 }
 
-/*
- * The kernel holds the I/O of all LUNs together, so a drain of one LUN only ends that LUN's
- * barrier.
- */
+/* The kernel holds the I/O of all LUNs together, so only a deleted disk can release one of them. */
+static void end_lun_drain(struct plane *plane, struct kernel_session *session, uint64_t lun)
+{
+	struct disk disk;
+
+	kernel_session_barrier(plane, session->session_id, lun, false);
+	if (kernel_session_is_draining(session) && (session->hold.reasons & IO_HOLD_PLAIN_DISK) &&
+	    disks_find(plane->disks, &session->port, lun, &disk))
+		kernel_path_release(plane, session, &disk);
+}
+
 void kernel_session_drained(struct plane *plane, uint32_t session_id, uint32_t nexus,
 			    const uint64_t *lun)
 {
@@ -689,7 +757,7 @@ void kernel_session_drained(struct plane *plane, uint32_t session_id, uint32_t n
 		log_debug("hold %u: ignore the drain of nexus %u: the session has nexus %u",
 			  session_id, nexus, session->nexus);
 	else if (lun)
-		kernel_session_barrier(plane, session_id, *lun, false);
+		end_lun_drain(plane, session, *lun);
 	else
 		kernel_hold_end_drain(plane, session, "the manager has released the writes");
 }

@@ -15,42 +15,57 @@
 
 #define POLL_MS 5000 /* our limit: how long recovery_tmo and the status may be out of date */
 
-static bool is_in_use(struct plane *plane, const struct kernel_session *session,
-		      const struct disk *disk, bool probe)
+enum disk_use {
+	DISK_FOR_MAP,
+	DISK_WITHOUT_USER, /* it has no map; a program may have it open without any visible sign */
+	DISK_IN_USE,
+};
+
+static enum disk_use find_use(struct plane *plane, const struct kernel_session *session,
+			      const struct disk *disk, bool probe)
 {
 	const struct kernel_path *path = dm_path_of_lun(plane->kernel_maps, session->session_id,
 							disk->lun, NULL);
 
 	/* The common case needs no system call. */
-	if (path && dm_map_has_device(path->map, disk->device))
-		return false;
+	if (disk->device == 0 || (path && dm_map_has_device(path->map, disk->device)))
+		return DISK_FOR_MAP;
 	if (!disks_is_plain(plane->disks, disk->device)) {
 		disks_ignore_writes(plane->disks, disk->device);
-		return false;
+		return DISK_FOR_MAP;
 	}
 	if (dm_maps_device_has_other_user(plane->kernel_maps, disk->device)) {
 		disks_ignore_writes(plane->disks, disk->device);
 		/* The holder may be a map whose table another thread has just loaded. */
-		return disks_is_plain(plane->disks, disk->device);
+		return disks_is_plain(plane->disks, disk->device) ? DISK_IN_USE : DISK_FOR_MAP;
 	}
 	/* An O_EXCL probe must not collide with the table load that is about to take the disk. */
 	if (path && !path->map->create_failed)
-		return false;
-	return disks_has_hidden_user(plane->disks, disk->device, probe);
+		return DISK_FOR_MAP;
+	return disks_has_hidden_user(plane->disks, disk->device, probe) ? DISK_IN_USE
+									: DISK_WITHOUT_USER;
 }
 
 static void find_plain_disk(struct plane *plane, struct kernel_session *session, bool probe)
 {
 	const unsigned int failures = shortage_failures();
 	const struct disk *disk, *found = NULL;
+	bool has_any = false;
 	const char *name;
 
 	/* Visit every disk, because each check also samples the disk's write counter. */
-	disks_for_each(disk, plane->disks, &session->port)
-		if (disk->device != 0 && is_in_use(plane, session, disk, probe) && !found)
+	disks_for_each(disk, plane->disks, &session->port) {
+		const enum disk_use use = find_use(plane, session, disk, probe);
+
+		has_any |= use != DISK_FOR_MAP;
+		if (use == DISK_IN_USE && !found)
 			found = disk;
+	}
+	if (shortage_failures() != failures)
+		return;
+	session->plain.has_any = has_any;
 	name = found ? found->name : "";
-	if (shortage_failures() != failures || strcmp(name, session->plain.disk) == 0)
+	if (strcmp(name, session->plain.disk) == 0)
 		return;
 	log_debug("hold %u: %s is in use without a map", session->session_id,
 		  found ? name : "no disk");

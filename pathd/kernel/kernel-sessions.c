@@ -156,7 +156,7 @@ void kernel_session_set_state(struct kernel_session *session, enum kernel_sessio
 void kernel_session_up(struct plane *plane, struct kernel_session *session)
 {
 	kernel_session_set_state(session, KERNEL_SESSION_UP, "its queue runs");
-	kernel_hold_on_up(session);
+	kernel_hold_on_up(plane, session);
 	apply_timeouts(plane, session);
 	kernel_session_unthrottle(plane, session);
 	disks_set_online(plane->disks, &session->port);
@@ -241,12 +241,11 @@ void kernel_session_drop(struct plane *plane, uint32_t session_id)
 bool kernel_session_stats(struct plane *plane, uint32_t session_id, struct plane_session_stats *out)
 {
 	const struct kernel_session *session = kernel_session_find(plane, session_id);
-	struct disk_port_status status;
+	struct disk_port_status status = { 0 };
 
 	if (!session)
 		return false;
 	memset(out, 0, sizeof(*out));
-	status = (struct disk_port_status){ .hold_s = kernel_hold_timeout(plane, session) };
 	if (session->has_remote_port)
 		disks_port_status(plane->disks, &session->port, &status);
 	out->port_failed = status.failed;
@@ -254,7 +253,7 @@ bool kernel_session_stats(struct plane *plane, uint32_t session_id, struct plane
 	if (session->kind == PLANE_FOUND_ISCSI)
 		netlink_sessions_stats(plane->kernel_sessions, session_id, out);
 	out->nexus = session->state == KERNEL_SESSION_DOWN ? 0 : session->nexus;
-	if (session->plain.disk[0]) {
+	if (session->has_remote_port && session->plain.disk[0]) {
 		memcpy(out->plain_disk, session->plain.disk, sizeof(out->plain_disk));
 		out->recovery_timeout_s = status.hold_s;
 	}

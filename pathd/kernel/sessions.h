@@ -207,6 +207,8 @@ uint32_t netlink_sessions_foreign_timeout(const struct netlink_sessions *session
  */
 void netlink_sessions_hold_now(struct netlink_sessions *sessions, uint32_t session_id,
 			       uint32_t hold_s);
+/** Returns whether netlink_sessions_hold_now() can shorten a running timer. iSER cannot. */
+bool netlink_sessions_can_release(const struct netlink_sessions *sessions, uint32_t session_id);
 /** Starts the hold time of a failed session, if it waits for netlink_sessions_hold_now(). */
 void netlink_sessions_start_hold(struct netlink_sessions *sessions, uint32_t session_id);
 

@@ -338,8 +338,7 @@ struct json_object *manager_describe_slow_failover(struct manager *manager)
 		put_number(entry, "session", nexus->id);
 		put_text(entry, "disk", stats.plain_disk);
 		if (stats.recovery_timeout_s != UINT32_MAX) {
-			put_number(entry, "timeout_s",
-				   (stats.detection_ms + 999) / 1000 + stats.recovery_timeout_s);
+			put_number(entry, "timeout_s", stats.recovery_timeout_s);
 			put_number(entry, "recovery_timeout_s", stats.recovery_timeout_s);
 		}
 		json_object_array_add(list, entry);

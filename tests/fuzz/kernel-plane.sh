@@ -5,7 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 
 program=$1/tests/unit/test-kernel-simulation
-for seed in 1652 1740 1750 2236; do
+for seed in 122 184 192; do
 	check "seed $seed passes" "$program" $seed
 done
 

@@ -175,6 +175,13 @@ uint32_t netlink_sessions_recovery_timeout(const struct netlink_sessions *sessio
 	return session ? session->hold_s : 0;
 }
 
+bool netlink_sessions_can_release(const struct netlink_sessions *sessions, uint32_t session_id)
+{
+	const struct netlink_session *session = netlink_session_find(sessions, session_id);
+
+	return session && session->transport == NETLINK_TCP;
+}
+
 static void run_set_while_started(struct netlink_session_job *job)
 {
 	netlink_set_number(&job->batch, job->sid, NETLINK_RECOVERY_TIMEOUT, job->hold_s);

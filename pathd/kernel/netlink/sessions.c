@@ -174,7 +174,6 @@ bool netlink_sessions_stats(struct netlink_sessions *sessions, uint32_t session_
 		.digest_errors = session->counters.digest_errors,
 		.unresponsive_ms = session->watch.liveness.dead_after_ms,
 		.window_closed = session->window_closed_ms != 0,
-		.detection_ms = parameters_silence_ms(&session->timers),
 		.foreign_recovery_s = netlink_sessions_foreign_timeout(sessions, session_id),
 		.releasing_ms = iser_hold_releasing_ms(session),
 		.time2wait_s = session->counters.time2wait_s,

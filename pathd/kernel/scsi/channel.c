@@ -261,6 +261,18 @@ void channel_send(struct disks *disks, struct sdev *sdev, struct disk_call *call
 		send_batch(disks, sdev);
 }
 
+uint32_t channel_count_sent(const struct sdev *sdev)
+{
+	const struct sg_channel *channel;
+	const struct disk_call *call;
+	uint32_t count = 0;
+
+	list_for_each(channel, &sdev->channels, in_sdev)
+		list_for_each(call, &channel->calls, node)
+			count += call->stage == CALL_SENT;
+	return count;
+}
+
 static struct disk_call *find_sent_read(const struct disks *disks, const struct disk_port *port)
 {
 	const struct sg_channel *channel;

@@ -41,6 +41,7 @@ struct realloc_job {
 	char depth_file[64]; /* nr_requests, which a scheduler change resets */
 	char name[32];       /* name of the block device */
 	bool temp_scheduler; /* copy of the device's flag */
+	bool has_stale_host; /* copy of the port's has_stale_requests */
 	bool postponed;
 };
 
@@ -121,14 +122,14 @@ static bool is_stuck(const struct realloc_job *realloc_job)
 
 /*
  * A disk without a scheduler uses the requests of its SCSI host, which last as long as the session.
- * Such a disk therefore gets a temporary scheduler while it is in a map. The map bypasses the
- * scheduler, so this does not affect how I/O is scheduled.
+ * Such a disk therefore gets a temporary scheduler while maps use its session. A map bypasses the
+ * scheduler, so this affects only how the I/O of a plain disk is scheduled.
  */
 static void run_realloc(struct pool_job *job)
 {
 	struct realloc_job *realloc_job = container_of(job, struct realloc_job, job);
 	char name[32];
-	bool mapped, has_none;
+	bool needs_own, has_none;
 
 	clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &realloc_job->due, NULL);
 	realloc_job->postponed = is_stuck(realloc_job);
@@ -139,15 +140,16 @@ static void run_realloc(struct pool_job *job)
 	if (realloc_job->postponed || sysfs_read_state(&realloc_job->address) == DISK_BLOCKED ||
 	    !read_scheduler(realloc_job, name))
 		return;
-	mapped = sysfs_is_mapped(&realloc_job->address, realloc_job->name);
+	needs_own = realloc_job->has_stale_host ||
+		    sysfs_is_mapped(&realloc_job->address, realloc_job->name);
 	has_none = strcmp(name, "none") == 0;
-	if (!has_none && (mapped || !realloc_job->temp_scheduler))
+	if (!has_none && (needs_own || !realloc_job->temp_scheduler))
 		replace_scheduler(realloc_job, name);
 	else if (!has_none)
 		sysfs_write_attribute(&realloc_job->address, realloc_job->file, "none");
-	else if (mapped)
+	else if (needs_own)
 		replace_scheduler(realloc_job, "mq-deadline");
-	realloc_job->temp_scheduler = mapped && (realloc_job->temp_scheduler || has_none);
+	realloc_job->temp_scheduler = needs_own && (realloc_job->temp_scheduler || has_none);
 }
 
 /* ---- loop thread ---- */
@@ -205,6 +207,7 @@ static void schedule_realloc(struct disks *disks, struct sdev *sdev)
 	realloc_job->disks = disks;
 	realloc_job->address = sdev_address(sdev);
 	realloc_job->temp_scheduler = sdev->temp_scheduler;
+	realloc_job->has_stale_host = sdev->port->has_stale_requests;
 	snprintf(realloc_job->file, sizeof(realloc_job->file), "block/%s/queue/scheduler",
 		 sdev->block_name);
 	snprintf(realloc_job->depth_file, sizeof(realloc_job->depth_file),
@@ -222,9 +225,17 @@ void disks_realloc_requests(struct disks *disks, const struct disk_port *address
 	struct port *port = disk_table_find_port(&disks->table, address);
 	struct sdev *sdev;
 
-	if (port)
-		list_for_each(sdev, &port->sdevs, node)
-			schedule_realloc(disks, sdev);
+	if (!port)
+		return;
+	port->has_stale_requests = true;
+	list_for_each(sdev, &port->sdevs, node)
+		schedule_realloc(disks, sdev);
+}
+
+void realloc_requests_on_new(struct disks *disks, struct sdev *sdev)
+{
+	if (sdev->port->has_stale_requests)
+		schedule_realloc(disks, sdev);
 }
 
 void disks_restore_schedulers(struct disks *disks, const struct disk_port *address)
@@ -232,10 +243,12 @@ void disks_restore_schedulers(struct disks *disks, const struct disk_port *addre
 	struct port *port = disk_table_find_port(&disks->table, address);
 	struct sdev *sdev;
 
-	if (port)
-		list_for_each(sdev, &port->sdevs, node)
-			if (sdev->temp_scheduler || sdev->reallocating)
-				schedule_realloc(disks, sdev);
+	if (!port)
+		return;
+	port->has_stale_requests = false;
+	list_for_each(sdev, &port->sdevs, node)
+		if (sdev->temp_scheduler || sdev->reallocating)
+			schedule_realloc(disks, sdev);
 }
 
 int realloc_requests_open(struct disks *disks, struct fault *fault)

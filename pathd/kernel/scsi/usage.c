@@ -40,6 +40,30 @@ bool disks_keeps_io(const struct disks *disks, dev_t device)
 	       (strcmp(state, "running") == 0 || strcmp(state, "blocked") == 0);
 }
 
+/*
+ * device_busy counts all commands, and the block layer only those that are not from SG_IO. A request
+ * that starts between the two reads must not hide such a command, so device_busy is read last.
+ */
+bool disks_has_passthrough(const struct disks *disks, dev_t device)
+{
+	const struct sdev *sdev = disk_table_find_device(&disks->table, device);
+	struct disk_address address;
+	uint32_t reads, writes, busy;
+	char file[64], text[64];
+
+	if (!sdev)
+		return false;
+	address = sdev_address(sdev);
+	snprintf(file, sizeof(file), "block/%s/inflight", sdev->block_name);
+	if (!sysfs_read_attribute(&address, file, text, sizeof(text)) ||
+	    sscanf(text, "%" SCNu32 " %" SCNu32, &reads, &writes) != 2)
+		return false;
+	if (!sysfs_read_attribute(&address, "device_busy", text, sizeof(text)) ||
+	    sscanf(text, "%" SCNu32, &busy) != 1)
+		return false;
+	return busy > reads + writes + channel_count_sent(sdev);
+}
+
 static void ignore_writes(struct disk_usage *usage)
 {
 	usage->skip_writes = true;

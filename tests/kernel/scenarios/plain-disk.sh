@@ -10,12 +10,8 @@ timeout_is() { # SECONDS
 	read -r seconds </sys/class/iscsi_session/session"$(kernel_sessions)"/recovery_tmo
 	[ "$seconds" = "$1" ]
 }
-slow_disks() { ctl status --json | jq -r '[.slow_failover[].disk] | join(" ")'; }
-is_slow() { [ "$(slow_disks)" = "$plain" ] && timeout_is 120 && reports_wait; }
-reports_wait() { # the detection of an outage takes up to 10 s
-	ctl status --json | jq -e '.slow_failover[0] | .timeout_s == 130 and .recovery_timeout_s == 120'
-}
-is_fast() { timeout_is 6 && [ -z "$(slow_disks)" ]; }
+has_long_timeout() { timeout_is 120; }
+has_short_timeout() { timeout_is 30; }
 state_is() { local state; read -r state <"/sys/block/$plain/device/state" && [ "$state" = "$1" ]; }
 is_down() { ctl session list --json | jq -e '.sessions[0].state | . == "reconnecting" or . == "connecting"'; }
 begin_outage() { fault refuse on 1 && wait_until 10 is_down; }
@@ -55,7 +51,8 @@ check "the plain disk is mounted" mount "/dev/$plain" "$work/plain" || exit
 printf '[map %s]\nuse = no\n' "$(sed 's/^naa\./3/' "/sys/block/$plain/device/wwid")" >"$work/pathd.conf"
 ctl reload >/dev/null
 check "the other LUN gets a map" wait_map 1 20 || exit
-check "the session keeps the long timeout, and status reports the disk" is_slow || exit
+check "the session keeps the long timeout" has_long_timeout || exit
+check_json "the status reports no slow failover" 0 '.slow_failover == []' ctl status
 check "the file system and the map survive an outage" write_in_outage "$work/plain/file" "/dev/mapper/$map" || exit
 check "the path is active" wait_map 1 20
 
@@ -67,16 +64,16 @@ start_pathd
 check "the session recovers after a daemon restart" end_outage
 check "the write issued during the outage succeeds" wait $writer
 check "the path is active again" wait_map 1 20
-check "the new daemon keeps the long timeout" is_slow
+check "the new daemon keeps the long timeout" has_long_timeout
 
 check "the plain disk is unmounted" umount "$work/plain"
-check "the session gets the short timeout when the excluded disk is unused" wait_until 10 is_fast
+check "the session gets the short timeout when the excluded disk is unused" wait_until 10 has_short_timeout
 check "the plain disk is mounted again" mount "/dev/$plain" "$work/plain" || exit
 check "a disk that has just come into use survives an outage" write_in_outage "$work/plain/file" || exit
 check "the plain disk is unmounted again" umount "$work/plain"
-check "the short timeout is restored" wait_until 10 is_fast
+check "the short timeout is restored" wait_until 10 has_short_timeout
 
 # A read-only mount in another namespace is visible only to an O_EXCL open.
 spawn container.log unshare -m sh -c "mount -o ro /dev/$plain $work/plain && exec sleep 3600"
-check "a mount in a container is detected" wait_until 20 is_slow
+check "a mount in a container is detected" wait_until 20 has_long_timeout
 kill "$spawned"

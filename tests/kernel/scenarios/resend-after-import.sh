@@ -73,7 +73,9 @@ check_wait() { # NAME FAULT SECONDS [COMMAND]: COMMAND runs during the wait
 	finish_write "$1"
 	at_least "$1: the write is not resent early (s)" $waited_s "$3"
 	# Kernel timers can be late by an eighth, and pathd waits for 5 s at least.
-	[ $# = 4 ] || at_most "$1: the write is not resent much later (s)" $waited_s $(($3 + $3 / 8 + 6))
+	local due_s=$3
+	runs pathd || runs iscsid || [ "$3" -ge 40 ] || due_s=40 # the pings and the unattended recovery_tmo
+	[ $# = 4 ] || at_most "$1: the write is not resent much later (s)" $waited_s $((due_s + due_s / 8 + 6))
 	fault "$2" off 1
 	check "$1: the path recovers" recover || exit
 }

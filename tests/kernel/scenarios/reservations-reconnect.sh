@@ -45,7 +45,7 @@ check "a write that is in flight during a reconnect succeeds" write_during_recon
 check "the other LUN is a plain disk" wait_until 10 find_plain || exit
 mkdir "$work/plain"
 check "it is mounted" eval 'mkfs.ext4 -qF "/dev/$plain" && mount -o ro "/dev/$plain" "$work/plain"' || exit
-check "the status reports it" wait_until 10 eval 'ctl status --json | jq -e ".slow_failover[0]"'
+check "pathd notices that" wait_until 10 grep -qx 120 "/sys/class/iscsi_session/session$(kernel_sessions)/recovery_tmo"
 for round in first second; do
 	check "the $round such write on a session with a plain disk succeeds" write_during_reconnect
 	check "the map has its path again" wait_until 10 has_active "$map" 1
@@ -53,7 +53,6 @@ done
 intact check "the plain disk has survived" dd "if=/dev/$plain" of=/dev/null bs=4k count=1 iflag=direct
 check "the next write succeeds" write
 check "the status has no problem" wait_until 10 ctl status --check
-expected_failure "a daemon that starts during an outage does not release the writes of a session with a plain disk" \
-	"Invalid exchange" check "a write succeeds if the session fails while no daemon runs" write_during_restart
+check "a write succeeds if the session fails while no daemon runs" write_during_restart
 check "the path returns" wait_until 10 has_active "$map" 1
 umount "$work/plain"

@@ -102,7 +102,8 @@ static bool may_set_recovery(const struct config_map *map, int64_t recovery_s)
 	const uint32_t option_s = map->plane.fast_io_fail_s;
 
 	return option_s == PLANE_FAST_IO_FAIL_OFF ||
-	       recovery_s == MAX_OF(option_s, (uint32_t)PLANE_RECOVERY_MAPPED_S);
+	       recovery_s == MAX_OF(option_s, (uint32_t)PLANE_RECOVERY_UNATTENDED_S) ||
+	       recovery_s == MAX_OF(option_s, (uint32_t)PLANE_RECOVERY_MAPPED_S); /* iSER */
 }
 
 bool settings_may_set_recovery(const struct config *config, int64_t recovery_s)

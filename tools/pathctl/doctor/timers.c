@@ -18,7 +18,7 @@ struct mismatches {
 	char sessions[300]; /* sessions with an unexpected recovery_tmo */
 	char timeouts[300]; /* disks with an unexpected command timeout */
 	bool by_multipathd;
-	bool shared; /* the current session has a disk in a map with other paths */
+	size_t path_disks; /* of the current session: its disks in a map with other paths */
 };
 
 static void check_holder(struct doctor *doctor, const char *path, void *owner)
@@ -27,7 +27,7 @@ static void check_holder(struct doctor *doctor, const char *path, void *owner)
 	char pattern[128];
 
 	snprintf(pattern, sizeof(pattern), "/sys/block/%s/slaves/*", last_component(path));
-	mismatches->shared = mismatches->shared || machine_each(doctor, pattern, NULL, NULL) > 1;
+	mismatches->path_disks += machine_each(doctor, pattern, NULL, NULL) > 1;
 }
 
 static void check_disk_timeout(struct doctor *doctor, const char *path, void *owner)
@@ -43,20 +43,14 @@ static void check_disk_timeout(struct doctor *doctor, const char *path, void *ow
 }
 
 /* pathd itself sets a long recovery_tmo if a disk of the session is in use without a map. */
-static bool is_set_for_plain_disk(struct doctor *doctor, const char *session, int64_t recovery_s)
+static bool may_be_for_plain_disk(struct doctor *doctor, const char *session, int64_t recovery_s,
+				  const struct mismatches *mismatches)
 {
-	char pattern[512];
+	char disks[512];
 
-	for (size_t i = 0; i < length_of(doctor->status, "slow_failover"); i++) {
-		struct json_object *entry = element_of(doctor->status, "slow_failover", i);
-
-		snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/%s", session,
-			 text_of(entry, "disk"));
-		if (machine_each(doctor, pattern, NULL, NULL) > 0)
-			return !has(entry, "recovery_timeout_s") ||
-			       number_of(entry, "recovery_timeout_s") == recovery_s;
-	}
-	return false;
+	snprintf(disks, sizeof(disks), "%s/device/target*/*/block/*", session);
+	return recovery_s > PLANE_RECOVERY_UNATTENDED_S &&
+	       mismatches->path_disks < machine_each(doctor, disks, NULL, NULL);
 }
 
 /* A value that another program wrote to sysfs overrides that of pathd while the session is up. */
@@ -69,11 +63,11 @@ static void check_recovery_tmo(struct doctor *doctor, const char *session,
 	char state[32];
 	char text[80];
 
-	mismatches->shared = false;
+	mismatches->path_disks = 0;
 	snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/*/holders/dm-*", session);
 	machine_each(doctor, pattern, check_holder, mismatches);
-	if (settings_may_set_recovery(doctor->config, recovery_s) || !mismatches->shared ||
-	    is_set_for_plain_disk(doctor, session, recovery_s) ||
+	if (settings_may_set_recovery(doctor->config, recovery_s) || mismatches->path_disks == 0 ||
+	    may_be_for_plain_disk(doctor, session, recovery_s, mismatches) ||
 	    !machine_read(doctor, state, sizeof(state), "%s/state", session) ||
 	    strcmp(state, "LOGGED_IN") != 0)
 		return;

@@ -146,6 +146,11 @@ int netlink_sessions_connect(struct netlink_sessions *sessions,
 	return -EOPNOTSUPP;
 }
 
+bool netlink_sessions_can_release(const struct netlink_sessions *sessions, uint32_t session_id)
+{
+	return !the_fixture->is_iser;
+}
+
 void netlink_sessions_start_hold(struct netlink_sessions *sessions, uint32_t session_id)
 {
 }
@@ -464,6 +469,11 @@ int disks_check_free(struct disks *disks, dev_t device, bool mapped, uint64_t si
 bool disks_is_plain(const struct disks *disks, dev_t device)
 {
 	return !the_fixture->disks[device - 1].in_use;
+}
+
+bool disks_has_passthrough(const struct disks *disks, dev_t device)
+{
+	return false;
 }
 
 bool disks_keeps_io(const struct disks *disks, dev_t device)

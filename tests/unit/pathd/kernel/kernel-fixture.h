@@ -116,6 +116,7 @@ struct fixture_disk {
 };
 
 struct fixture {
+	bool is_iser; /* all sessions */
 	sd_event *event;
 	struct plane *plane;
 	struct fixture_state actual, expected;

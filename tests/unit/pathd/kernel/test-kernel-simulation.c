@@ -2,7 +2,7 @@
 /*
  * Usage: test-kernel-simulation [FIRST-SEED [COUNT]]
  *
- * Each seed selects a host, and 40 s of faults, policy changes and restarts. The program prints each
+ * Each seed selects a host, and 40 s of faults, policy changes, restarts and stalls. The program prints each
  * seed that breaks a rule. SIMULATION_LOG=1 adds every step, and the debug log of the data plane.
  */
 #include "simulation/simulation.h"
@@ -19,6 +19,7 @@
 #define SETUP_MS 2000 /* the first daemon creates the map */
 #define FAULTS_MS 40000
 #define BRIEF_FAULT_MAX_MS 3000
+#define STALL_MAX_MS 18000
 #define FAULT_MAX_MS 35000    /* longer than the command timeout */
 #define RECOVERY_MAX_MS 30000 /* after the last fault; longer than a drain, a login and a probe */
 
@@ -29,6 +30,7 @@ static unsigned int seed;
 static sd_event *event;
 static uint64_t began_ms;
 static uint64_t daemon_start_ms; /* 0: a daemon is running */
+static uint64_t stall_end_ms;
 
 uint64_t now_ms(void)
 {
@@ -46,6 +48,11 @@ bool is_due(uint64_t *at_ms)
 		return false;
 	*at_ms = 0;
 	return true;
+}
+
+bool daemon_is_stalled(void)
+{
+	return now_ms() < stall_end_ms;
 }
 
 /* ---- output; log_is_enabled() and log_line() replace util/log.c ---- */
@@ -85,10 +92,12 @@ void trace(const char *format, ...)
 
 static void print_host(void)
 {
-	printf("seed %u: %zu sessions of %s%s%s%s%s%s\n", seed, host.link_count,
+	printf("seed %u: %zu sessions of %s%s%s%s%s%s%s%s\n", seed, host.link_count,
 	       host.uses_iscsid ? "iscsid" : "pathd", host.has_keys ? ", keys" : "",
 	       host.has_plain_disk ? ", a plain disk" : "",
-	       host.has_slow_drain ? ", a slow drain" : "", host.has_restarts ? ", restarts" : "",
+	       host.hides_plain_user ? " with a hidden user" : "",
+	       host.has_stalls ? ", stalls" : "", host.has_slow_drain ? ", a slow drain" : "",
+	       host.has_restarts ? ", restarts" : "",
 	       host.no_path == PLANE_NO_PATH_FAIL ? ", no-path = fail" : "");
 }
 
@@ -107,13 +116,17 @@ void fail(const char *format, ...)
 
 static void choose_host(void)
 {
-	host.link_count = pick(2, LINKS_MAX);
+	host.link_count = pick(1, LINKS_MAX);
 	host.uses_iscsid = pick(0, 2) == 0;
 	host.has_keys = pick(0, 1);
 	host.has_plain_disk = pick(0, 2) == 0;
+	host.hides_plain_user = host.has_plain_disk && pick(0, 1);
 	host.has_slow_drain = !host.uses_iscsid && pick(0, 1);
 	host.has_restarts = pick(0, 2) == 0;
-	host.no_path = pick(0, 3) == 0 ? PLANE_NO_PATH_FAIL : PLANE_NO_PATH_TIMEOUT;
+	host.has_stalls = !host.uses_iscsid && !host.has_restarts && pick(0, 1);
+	host.no_path = (enum plane_no_path)pick(host.link_count > 1 ? PLANE_NO_PATH_FAIL
+								    : PLANE_NO_PATH_TIMEOUT,
+						PLANE_NO_PATH_QUEUE);
 }
 
 static void inject_fault(void)
@@ -128,6 +141,16 @@ static void inject_fault(void)
 		link_begin_fault(link, fault, (uint32_t)pick(100, longest_ms));
 }
 
+/* A stall that begins late in a drain can outlast the rest of the kernel's timer. */
+static void inject_stall(void)
+{
+	for (size_t i = 0; i < host.link_count; i++)
+		if (model.links[i].state != LINK_RUNNING || daemon_is_stalled())
+			return;
+	stall_end_ms = now_ms() + pick(1000, STALL_MAX_MS);
+	trace("fault: pathd stalls for %u ms", (unsigned int)(stall_end_ms - now_ms()));
+}
+
 static void inject_event(void)
 {
 	const uint64_t kind = pick(1, 6);
@@ -139,6 +162,8 @@ static void inject_event(void)
 	} else if (host.has_restarts && manager_is_running()) {
 		manager_stop();
 		daemon_start_ms = now_ms() + pick(100, 500);
+	} else if (host.has_stalls) {
+		inject_stall();
 	}
 }
 
@@ -161,9 +186,13 @@ static void run_tick(void)
 	links_tick();
 	fake_netlink_tick();
 	fake_scsi_tick();
-	fake_dm_tick();
-	manager_tick();
-	run_daemon_until(end_ms);
+	if (daemon_is_stalled()) {
+		usleep((useconds_t)(end_ms - now_ms()) * 1000);
+	} else {
+		fake_dm_tick();
+		manager_tick();
+		run_daemon_until(end_ms);
+	}
 	requests_tick();
 	rules_on_tick();
 }
@@ -202,7 +231,7 @@ static void run_recovery(void)
 	const char *problem;
 	uint64_t deadline_ms;
 
-	while (has_fault() || !manager_is_running())
+	while (has_fault() || !manager_is_running() || daemon_is_stalled())
 		run_tick_with_io();
 	deadline_ms = now_ms() + RECOVERY_MAX_MS;
 	while ((problem = rules_find_unrecovered()) && now_ms() < deadline_ms)

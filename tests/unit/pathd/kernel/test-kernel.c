@@ -95,7 +95,7 @@ static void expect_released(uint32_t id)
 
 static void expect_mapped(uint32_t id)
 {
-	expect_session(id)->recovery_timeout_s = 6;
+	expect_session(id)->recovery_timeout_s = 30;
 }
 
 static void expect_unmapped(uint32_t id)
@@ -532,7 +532,7 @@ static void hold_logs_each_decision_once_with_its_reason(void **state)
 		"hold 1: begin for the write drain\n");
 	fixture_run(&fixture, 10000);
 	assert_string_equal(take_log(),
-			    "hold 1: extend by 12 s: the write drain is still running\n");
+			    "hold 1: extend by 26 s: the write drain is still running\n");
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	assert_string_equal(take_log(),
@@ -658,19 +658,32 @@ static void io_hold_is_extended_before_it_expires(void **state)
 	fixture_run(&fixture, 4499);
 	assert_state();
 	fixture_run(&fixture, 1);
-	expect_held(1, 16 - 4); /* limited, because the daemon may exit */
+	expect_held(1, 30 - 4); /* limited, because the daemon may exit */
 	assert_state();
-	fixture_run(&fixture, 10500);
-	expect_held(1, 48 - 15);
+	fixture_run(&fixture, 24500);
+	expect_held(1, 60 - 29);
 	assert_state();
 }
 
 static void io_hold_that_expires_while_the_daemon_is_stalled_is_reported(void **state)
 {
 	lose_writes();
-	usleep(7000000);
-	fixture_run(&fixture, 1);
+	usleep(18000000);
+	fixture_turn(&fixture);
+	fixture_run(&fixture, 100);
+	assert_int_equal(fixture.actual.sessions[1].hold_error, 0);
+	usleep(14000000);
+	fixture_turn(&fixture);
+	fixture_run(&fixture, 100);
 	assert_int_equal(fixture.actual.sessions[1].hold_error, -ETIME);
+}
+
+static void iser_keeps_a_short_timeout_because_it_cannot_be_ended(void **state)
+{
+	fixture.is_iser = true;
+	fixture_run(&fixture, 5100);
+	expect_session(1)->recovery_timeout_s = expect_session(2)->recovery_timeout_s = 6;
+	assert_state();
 }
 
 static void slow_ordered_read_throttles_other_paths(void **state)
@@ -1170,7 +1183,7 @@ static void a_session_is_not_destroyed_while_its_io_is_held(void **state)
 	lose_writes();
 	plane_kernel.host->session_discard(fixture.plane, 1);
 	fixture_run(&fixture, 5200);
-	expect_held(1, 16 - 4);
+	expect_held(1, 30 - 4);
 	assert_state();
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
 	fixture_run(&fixture, 20);
@@ -2025,7 +2038,8 @@ static void first_map_keeps_the_adopted_timeout_of_a_mounted_disk(void **state)
 	assert_plain_disk("", 0);
 	fixture_map(1, paths, 1, 5);
 	publish(1, 1);
-	assert_plain_disk("sdc", 900);
+	assert_int_equal(fixture.actual.sessions[1].recovery_timeout_s, 900);
+	assert_plain_disk("", 0); /* its maps do not fail over slowly */
 	fixture_accept_state(&fixture);
 	fixture_down(&fixture, 1, 1);
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
@@ -2053,51 +2067,72 @@ static void disk_mounted_just_before_an_outage_waits_for_the_login(void **state)
 	assert_state();
 }
 
-/* Returns whether the end of the write drain deletes the map's disk on the failed session. */
-static bool drain_deletes_disk(bool protected, bool writes)
+/* Returns whether the drain of its own LUN deletes the map's disk on the failed session. */
+static bool drain_deletes_disk(bool writes)
 {
-	struct plane_map_config config = fixture_map(1, paths, 2, 5);
-	struct fault fault = { 0 };
+	const uint64_t lun = 5;
 
-	config.spec.protected = protected;
-	assert_int_equal(plane_kernel.map_publish(fixture.plane, &config, &fault), 0);
 	fixture.disks[0].writes = writes;
 	fixture_down(&fixture, 1, 1);
+	fixture_run(&fixture, 3000);
 	fixture_accept_state(&fixture);
 	assert_false(expect_lun(1, 5)->deleted);
-	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	plane_kernel.session_drained(fixture.plane, 1, 1, &lun);
 	fixture_accept_state(&fixture);
 	assert_false(expect_lun(1, 6)->deleted);
 	return expect_lun(1, 5)->deleted;
 }
 
-static void cluster_disk_is_deleted_after_the_drain_if_a_plain_disk_is_used(void **state)
+static void path_disk_is_deleted_after_its_drain_if_a_plain_disk_is_used(void **state)
 {
 	add_plain_disk()->has_other_user = true;
-	assert_true(drain_deletes_disk(true, true));
+	assert_true(drain_deletes_disk(true));
 }
 
-static void cluster_disk_without_writes_is_not_deleted(void **state)
-{
-	add_plain_disk()->has_other_user = true;
-	assert_false(drain_deletes_disk(true, false));
-}
-
-static void cluster_disk_is_not_deleted_if_the_plain_disk_is_unused(void **state)
+static void path_disk_is_deleted_after_its_drain_if_a_plain_disk_seems_unused(void **state)
 {
 	add_plain_disk();
-	assert_false(drain_deletes_disk(true, true));
+	assert_true(drain_deletes_disk(true));
 }
 
-static void disk_without_reservations_is_not_deleted(void **state)
+static void path_disk_of_an_idle_map_is_not_deleted(void **state)
 {
 	add_plain_disk()->has_other_user = true;
-	assert_false(drain_deletes_disk(false, true));
+	assert_false(drain_deletes_disk(false));
 }
 
-static void unused_disks_and_other_devices_keep_fast_failover(void **state)
+static void path_disk_is_not_deleted_without_a_plain_disk(void **state)
+{
+	assert_false(drain_deletes_disk(true));
+}
+
+static void check_wait_of_unused_disk(enum plane_down reason, uint32_t wait_ms)
 {
 	add_plain_disk();
+	fixture_down_for(&fixture, 1, 1, reason);
+	fixture_run(&fixture, wait_ms - 1);
+	expect_table(1, "FA");
+	expect_lost(1, 0);
+	expect_held(1, wait_ms / 1000);
+	assert_state();
+	fixture_run(&fixture, 1);
+	expect_released(1);
+	assert_state();
+}
+
+static void disk_that_seems_unused_waits_6_seconds_after_a_reset(void **state)
+{
+	check_wait_of_unused_disk(PLANE_DOWN_RESET, 6000);
+}
+
+static void disk_that_seems_unused_also_waits_for_nop_timeout_after_a_silence(void **state)
+{
+	check_wait_of_unused_disk(PLANE_DOWN_TIMEOUT,
+				  6000 + fixture.plane->sessions[1]->timers.nop_timeout_ms);
+}
+
+static void other_devices_do_not_keep_the_session_blocked(void **state)
+{
 	fixture_disk(&fixture, 3, 1, 7, SECTORS);
 	fixture.disks[3].disk.device = 0; /* an enclosure */
 	fixture_disk(&fixture, 4, 1, 8, SECTORS);
@@ -2120,7 +2155,7 @@ static void poll_updates_the_timeout_when_use_begins_or_ends(void **state)
 	fixture_disk(&fixture, 3, 2, 6, SECTORS);
 	fixture.disks[3].has_other_user = true;
 	fixture_run(&fixture, 5100);
-	expect_session(1)->recovery_timeout_s = 6;
+	expect_session(1)->recovery_timeout_s = 30;
 	expect_session(2)->recovery_timeout_s = 120;
 	assert_state();
 	assert_plain_disk("", 0);
@@ -2134,6 +2169,7 @@ static void map_io_is_released_when_the_long_timeout_expires(void **state)
 	fixture_down(&fixture, 1, 1);
 	fixture_run(&fixture, 6000);
 	expect_lost(1, 0);
+	expect_held(1, 7);
 	assert_state();
 	fixture_run(&fixture, 1100);
 	expect_released(1);
@@ -2148,9 +2184,11 @@ static void long_timeout_does_not_release_io_during_a_write_drain(void **state)
 	fixture_down(&fixture, 1, 1);
 	fixture_run(&fixture, 7100);
 	expect_lost(1, 1);
-	expect_held(1, 16 - 5);
 	assert_state();
 	plane_kernel.session_drained(fixture.plane, 1, 1, NULL);
+	expect_held(1, 1); /* for the login */
+	assert_state();
+	fixture_run(&fixture, 2000);
 	expect_released(1);
 	assert_state();
 }
@@ -2180,11 +2218,11 @@ static void hold_is_extended_if_an_adopted_session_gets_a_map_during_the_drain(v
 	publish(1, 1);
 	fixture_accept_state(&fixture);
 	fixture_run(&fixture, 4500);
-	expect_held(1, 16 - 4);
+	expect_held(1, 30 - 4);
 	assert_state();
 }
 
-/* 16 s is what the previous daemon used to extend a hold. */
+/* 16 s is what the previous daemon has left of an extension. */
 static void restart_in_an_outage_does_not_fail_a_mounted_disk(void **state)
 {
 	add_plain_disk()->has_other_user = true;
@@ -2303,6 +2341,7 @@ int main(void)
 		TEST_WITH_MAP(unacked_reads_are_not_held),
 		TEST_WITH_MAP(idle_path_is_reported_only_if_its_count_is_evidence),
 		TEST_WITH_MAP(io_hold_is_extended_before_it_expires),
+		TEST_WITH_MAP(iser_keeps_a_short_timeout_because_it_cannot_be_ended),
 		TEST_WITH_MAP(io_hold_that_expires_while_the_daemon_is_stalled_is_reported),
 		TEST_WITH_MAP(slow_ordered_read_throttles_other_paths),
 		TEST_WITH_MAP(drain_of_one_lun_keeps_other_lun_throttled),
@@ -2356,11 +2395,13 @@ int main(void)
 		TEST_ADOPTION(io_hold_time_is_unchanged_for_directly_used_disk),
 		TEST_ADOPTION(first_map_keeps_the_adopted_timeout_of_a_mounted_disk),
 		TEST_WITH_MAP(disk_mounted_just_before_an_outage_waits_for_the_login),
-		TEST_WITH_MAP(cluster_disk_is_deleted_after_the_drain_if_a_plain_disk_is_used),
-		TEST_WITH_MAP(cluster_disk_without_writes_is_not_deleted),
-		TEST_WITH_MAP(cluster_disk_is_not_deleted_if_the_plain_disk_is_unused),
-		TEST_WITH_MAP(disk_without_reservations_is_not_deleted),
-		TEST_WITH_MAP(unused_disks_and_other_devices_keep_fast_failover),
+		TEST_WITH_MAP(path_disk_is_deleted_after_its_drain_if_a_plain_disk_is_used),
+		TEST_WITH_MAP(path_disk_of_an_idle_map_is_not_deleted),
+		TEST_WITH_MAP(path_disk_is_deleted_after_its_drain_if_a_plain_disk_seems_unused),
+		TEST_WITH_MAP(path_disk_is_not_deleted_without_a_plain_disk),
+		TEST_WITH_MAP(disk_that_seems_unused_waits_6_seconds_after_a_reset),
+		TEST_WITH_MAP(disk_that_seems_unused_also_waits_for_nop_timeout_after_a_silence),
+		TEST_WITH_MAP(other_devices_do_not_keep_the_session_blocked),
 		TEST_WITH_MAP(poll_updates_the_timeout_when_use_begins_or_ends),
 		TEST_ADOPTION(map_io_is_released_when_the_long_timeout_expires),
 		TEST_ADOPTION(long_timeout_does_not_release_io_during_a_write_drain),

@@ -223,7 +223,7 @@ static void mapped_disk_without_scheduler_gets_one_until_unmapped(void **state)
 	assert_int_equal(fake_sysfs.disks[0][2].renewed, 2); /* it keeps its own scheduler */
 }
 
-static void unmapped_disk_stays_without_scheduler(void **state)
+static void plain_disk_has_a_scheduler_only_while_maps_use_its_session(void **state)
 {
 	struct fake_disk *disk = &fake_sysfs.disks[0][1];
 
@@ -231,8 +231,26 @@ static void unmapped_disk_stays_without_scheduler(void **state)
 	disk->mapped = false;
 	renew_host(*state, 0);
 	wait_until_idle(*state);
+	assert_string_equal(disk->scheduler, "mq-deadline");
+	disks_restore_schedulers(*state, &(struct disk_port){ .host = 0 });
+	wait_until_idle(*state);
 	assert_string_equal(disk->scheduler, "none");
-	assert_int_equal(disk->renewed, 0);
+}
+
+static void new_disk_is_renewed_only_after_its_host_has_failed(void **state)
+{
+	struct disks *disks = *state;
+	struct sdev *sdev = disk_table_find(&disks->table,
+					    &(struct disk_address){ .lun = 1ULL << 48 });
+
+	realloc_requests_on_new(disks, sdev);
+	wait_until_idle(disks);
+	assert_int_equal(fake_sysfs.disks[0][1].renewed, 0);
+	renew_host(disks, 0);
+	wait_until_idle(disks);
+	realloc_requests_on_new(disks, sdev);
+	wait_until_idle(disks);
+	assert_int_equal(fake_sysfs.disks[0][1].renewed, 2);
 }
 
 /* Removing the scheduler of a blocked disk would wait for commands that do not complete. */
@@ -293,7 +311,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROW(scheduler_and_queue_depth_are_restored),
 		ROW(mapped_disk_without_scheduler_gets_one_until_unmapped),
-		ROW(unmapped_disk_stays_without_scheduler),
+		ROW(plain_disk_has_a_scheduler_only_while_maps_use_its_session),
+		ROW(new_disk_is_renewed_only_after_its_host_has_failed),
 		ROW(blocked_disk_is_skipped),
 		ROW(stuck_disk_is_postponed),
 		ROW(session_loss_during_reallocation_repeats_it_once),

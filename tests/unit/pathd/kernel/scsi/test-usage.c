@@ -21,6 +21,7 @@ static struct sdev *sdev;
 static struct {
 	uint64_t now_ms;
 	unsigned int reads, writes, probes;
+	unsigned int inflight, busy, own_commands;
 	bool exists, mapped;
 	const char *state;
 } host;
@@ -50,6 +51,10 @@ bool sysfs_read_attribute(const struct disk_address *address, const char *file, 
 		snprintf(out, size, "%s", host.state);
 		return host.exists;
 	}
+	if (strcmp(file, "block/sdb/inflight") == 0)
+		return snprintf(out, size, "%8u %8u", 1, host.inflight - 1) > 0;
+	if (strcmp(file, "device_busy") == 0)
+		return snprintf(out, size, "%u", host.busy) > 0;
 	assert_string_equal(file, "block/sdb/stat");
 	snprintf(out, size, "%8u 11 12 13 %8u 15 16 17 0 18 19", host.reads, host.writes);
 	return host.exists;
@@ -58,6 +63,11 @@ bool sysfs_read_attribute(const struct disk_address *address, const char *file, 
 void probe_exclusive_open(struct disks *all, struct sdev *probed)
 {
 	host.probes++;
+}
+
+uint32_t channel_count_sent(const struct sdev *counted)
+{
+	return host.own_commands;
 }
 
 static int set_up(void **state)
@@ -96,6 +106,16 @@ static void mapped_or_removed_disk_is_not_plain(void **state)
 	assert_false(disks_is_plain(&disks, DEVICE));
 	host.mapped = host.exists = false;
 	assert_false(disks_is_plain(&disks, DEVICE));
+}
+
+static void only_a_command_that_is_neither_io_nor_pathds_is_a_passthrough(void **state)
+{
+	host.busy = host.inflight = 3;
+	assert_false(disks_has_passthrough(&disks, DEVICE));
+	host.busy++;
+	assert_true(disks_has_passthrough(&disks, DEVICE));
+	host.own_commands++;
+	assert_false(disks_has_passthrough(&disks, DEVICE));
 }
 
 static void only_a_running_or_blocked_disk_keeps_io(void **state)
@@ -167,6 +187,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(mapped_or_removed_disk_is_not_plain),
+		TEST(only_a_command_that_is_neither_io_nor_pathds_is_a_passthrough),
 		TEST(only_a_running_or_blocked_disk_keeps_io),
 		TEST(reads_do_not_mark_a_disk_as_used),
 		TEST(write_marks_a_disk_as_used_for_a_limited_time),

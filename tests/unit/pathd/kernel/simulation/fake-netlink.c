@@ -148,7 +148,11 @@ void fake_netlink_tick(void)
 	for (size_t i = 0; i < host.link_count; i++) {
 		if (drops_packets(&model.links[i]))
 			sessions[i].busy_us += TICK_MS * 1000;
-		if (sessions[i].nexus != 0 && now_ms() >= sessions[i].sample_ms)
+		if (sessions[i].nexus == 0 || daemon_is_stalled())
+			continue;
+		if (model.links[i].state != LINK_RUNNING) /* it was reset during a stall */
+			fake_netlink_on_reset(&model.links[i]);
+		else if (now_ms() >= sessions[i].sample_ms)
 			check_connection(&model.links[i]);
 	}
 }
@@ -172,7 +176,7 @@ void fake_netlink_on_reset(struct link *link)
 	struct fault fault;
 
 	fault_set(&fault, -ECONNRESET, "the connection was closed");
-	if (sessions[link->id].nexus != 0)
+	if (sessions[link->id].nexus != 0 && !daemon_is_stalled())
 		report_down(link, PLANE_DOWN_RESET, &fault);
 }
 
@@ -182,7 +186,7 @@ void fake_netlink_on_carrier_lost(struct link *link)
 	struct iscsi_liveness_usage usage;
 	struct fault fault;
 
-	if (session->nexus == 0 || session->watch.unreachable)
+	if (session->nexus == 0 || session->watch.unreachable || daemon_is_stalled())
 		return;
 	usage = get_usage(link, now_ms());
 	if (iscsi_liveness_drop_releases_io(&usage)) {

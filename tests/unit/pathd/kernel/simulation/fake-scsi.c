@@ -99,7 +99,14 @@ bool disks_is_plain(const struct disks *disks, dev_t device)
 
 bool disks_has_hidden_user(struct disks *disks, dev_t device, bool probe)
 {
-	return disks_is_plain(disks, device);
+	return disks_is_plain(disks, device) && !host.hides_plain_user;
+}
+
+bool disks_has_passthrough(const struct disks *disks, dev_t device)
+{
+	const struct link *link = link_of_disk(device);
+
+	return link && link->has_passthrough;
 }
 
 bool disks_keeps_io(const struct disks *disks, dev_t device)

@@ -73,7 +73,9 @@ void link_block(struct link *link)
 	trace("kernel: session %u is blocked for %u s, with %u writes", link->id, link->recovery_s,
 	      requests_count_writes(link));
 	link->state = LINK_BLOCKED;
-	link->is_verified = link->is_unresponsive = false;
+	link->is_verified = link->is_unresponsive = link->has_passthrough = false;
+	link->peer_holds_until_ms = link->fault_ms + RESEND_MIN_MS +
+				    (link->fault == FAULT_RESET ? 0 : NOP_TIMEOUT_MS);
 	link->offline_ms = now_ms() + link->recovery_s * UINT64_C(1000);
 	link->login_ms = now_ms() + ISCSID_RETRY_MS;
 	requests_mark_lost(link);
@@ -105,6 +107,7 @@ void link_begin_fault(struct link *link, enum link_fault fault, uint32_t duratio
 	link->repair_ms = now_ms() + duration_ms;
 	if (link->state != LINK_RUNNING)
 		return;
+	link->has_passthrough = pick(0, 3) == 0;
 	if (fault == FAULT_RESET) {
 		link_block(link);
 		fake_netlink_on_reset(link);
@@ -135,11 +138,13 @@ void links_tick(void)
 		if (is_due(&link->repair_ms)) {
 			trace("fault: session %u is repaired", link->id);
 			link->fault = FAULT_NONE;
+			link->has_passthrough = false;
 		}
-		if (link->is_deleting)
+		if (link->is_deleting && !daemon_is_stalled())
 			delete_disk(link);
 		if (link->state == LINK_BLOCKED && now_ms() >= link->offline_ms) {
 			trace("kernel: session %u is offline", link->id);
+			rules_on_offline(link);
 			link->state = LINK_OFFLINE;
 			requests_return(link);
 		}

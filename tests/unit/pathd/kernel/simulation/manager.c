@@ -51,6 +51,11 @@ bool manager_has_usable_path(const struct link *link)
 	return manager_has_path(link) && manager.sessions[link->id].step == STEP_UP;
 }
 
+bool manager_is_draining(const struct link *link)
+{
+	return manager.sessions[link->id].step == STEP_DRAINING;
+}
+
 /* ---- the map ---- */
 
 const struct policy_ops *manager_policy(void)

@@ -4,7 +4,6 @@
 
 #include <string.h>
 
-#define RESEND_MIN_MS 5000   /* the default of fast_io_fail_tmo */
 #define REACTION_MAX_MS 1500 /* our limit: after a failure is known, until the I/O avoids it */
 
 /* The faults end before the no-path timeout, and a map that does not queue always has a working link. */
@@ -14,27 +13,12 @@ void rules_on_no_path(void)
 		fail("a request has failed, although the map has a working path or must queue");
 }
 
-/*
- * The kernel itself resends the requests if iscsid logs in, or if a plain disk keeps the session
- * blocked. pathd prevents that for a write that needs a key, but only if it knows the path. After a
- * restart in the outage it does not; see "Known limits" in docs/design/reservations.md.
- */
-static bool needs_verified_connection(const struct request *request)
-{
-	const struct link *link = request->link;
-
-	if (host.uses_iscsid)
-		return false;
-	if (link->disks[PLAIN_LUN].device == 0)
-		return true;
-	return host.has_keys && request->is_write && manager_has_path(link);
-}
-
 void rules_on_execute(const struct request *request)
 {
 	const struct link *link = request->link;
 
-	if (!link->is_verified && needs_verified_connection(request))
+	/* The kernel itself resends the requests when iscsid logs in. */
+	if (!link->is_verified && !host.uses_iscsid)
 		fail("a request was sent on session %u before its connection was verified",
 		     link->id);
 	if (!request->lost_on)
@@ -52,10 +36,37 @@ void rules_on_drop(const struct link *link, uint64_t silent_ms)
 {
 	const bool would_hold_writes = host.has_slow_drain && requests_count_writes(link) > 0;
 
-	if (would_hold_writes && manager_has_path(link) &&
-	    silent_ms < NOP_TIMEOUT_MS - REACTION_MAX_MS)
+	if (!manager_has_path(link) || silent_ms >= NOP_TIMEOUT_MS - REACTION_MAX_MS)
+		return;
+	if (would_hold_writes)
 		fail("session %u was dropped in a brief fault, although a slow drain then holds its writes",
 		     link->id);
+	if (link->has_passthrough)
+		fail("session %u was dropped in a brief fault, so a command from SG_IO is repeated",
+		     link->id);
+}
+
+/* ---- plain disks ---- */
+
+/* The faults end before the timeout of a disk whose user pathd knows. */
+void rules_on_offline(const struct link *link)
+{
+	if (host.uses_iscsid || link->disks[PLAIN_LUN].device == 0)
+		return;
+	if (!host.hides_plain_user || now_ms() < link->peer_holds_until_ms)
+		fail("a brief outage of session %u has failed the I/O of its plain disk", link->id);
+}
+
+static void check_release(const struct link *link)
+{
+	static uint64_t since_ms[LINKS_MAX];
+	const bool pathd_could_act = !host.uses_iscsid && manager_is_running() &&
+				     !daemon_is_stalled() && !manager_is_draining(link);
+
+	if (!pathd_could_act || link->state != LINK_BLOCKED || requests_count(link) == 0)
+		since_ms[link->id] = now_ms();
+	else if (now_ms() > since_ms[link->id] + REACTION_MAX_MS)
+		fail("session %u still holds requests of the map after its drain", link->id);
 }
 
 /* ---- table loads ---- */
@@ -83,7 +94,7 @@ static void check_load(const struct link *link)
 	const bool is_harmful = model.is_suspending && is_known_to_be_dead(link) &&
 				requests_count(link) > 0 && has_usable_path_in_table();
 
-	if (!is_harmful)
+	if (!is_harmful || daemon_is_stalled())
 		since_ms[link->id] = now_ms();
 	else if (now_ms() > since_ms[link->id] + REACTION_MAX_MS)
 		fail("a table load stops all I/O while it waits for session %u, which is known to be dead",
@@ -92,8 +103,10 @@ static void check_load(const struct link *link)
 
 void rules_on_tick(void)
 {
-	for (size_t i = 0; i < host.link_count; i++)
+	for (size_t i = 0; i < host.link_count; i++) {
 		check_load(&model.links[i]);
+		check_release(&model.links[i]);
+	}
 }
 
 /* ---- recovery ---- */

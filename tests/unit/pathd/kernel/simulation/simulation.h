@@ -25,6 +25,7 @@
 #define MAP_WWID "36001"
 #define MAP_SECTORS 2048
 #define NOP_TIMEOUT_MS 10000
+#define RESEND_MIN_MS 5000 /* the default of fast_io_fail_tmo */
 
 /** The LUNs of a link. */
 enum { MAP_LUN, PLAIN_LUN, LUN_COUNT };
@@ -51,11 +52,14 @@ struct link {
 	uint64_t fault_ms, repair_ms; /* when that fault began, and when it is repaired */
 
 	enum link_state state;
-	uint32_t recovery_s; /* recovery_tmo */
-	uint64_t offline_ms; /* BLOCKED: when recovery_tmo expires */
-	uint64_t login_ms;   /* the earliest time of iscsid's next login */
+	uint32_t recovery_s;          /* recovery_tmo */
+	uint64_t offline_ms;          /* BLOCKED: when recovery_tmo expires */
+	uint64_t peer_holds_until_ms; /* BLOCKED: when iscsid and multipathd would fail its I/O */
+	uint64_t login_ms;            /* the earliest time of iscsid's next login */
 	bool is_logging_in;
-	bool is_verified;     /* this connection has been probed, and has the reservation key */
+	/* This connection has been probed. Until then, MAP_LUN may be another volume, or lack the key. */
+	bool is_verified;
+	bool has_passthrough; /* a command from SG_IO is outstanding on the disk of MAP_LUN */
 	bool is_unresponsive; /* the data plane has been notified that it gets no response */
 
 	struct disk disks[LUN_COUNT]; /* ->device is 0 if the disk does not exist */
@@ -77,9 +81,11 @@ struct host {
 	size_t link_count;
 	bool uses_iscsid; /* the sessions belong to iscsid */
 	bool has_keys; /* the LUN is reserved; a new login of pathd has no key until it is verified */
-	bool has_plain_disk; /* the first link also has a disk that is in use without a map */
-	bool has_slow_drain; /* the target is unverified */
-	bool has_restarts;   /* of pathd */
+	bool has_plain_disk;   /* the first link also has a disk that is in use without a map */
+	bool hides_plain_user; /* pathd cannot detect that use */
+	bool has_slow_drain;   /* the target is unverified */
+	bool has_restarts;     /* of pathd */
+	bool has_stalls;       /* of pathd, for less than its watchdog allows */
 	enum plane_no_path no_path;
 };
 
@@ -107,6 +113,8 @@ uint64_t now_ms(void);
 uint64_t pick(uint64_t least, uint64_t most);
 /** Returns true and clears @at_ms if that time has come. 0 is never due. */
 bool is_due(uint64_t *at_ms);
+/** Returns whether the event loop of the running daemon is stalled. */
+bool daemon_is_stalled(void);
 /** Prints a line with the time if SIMULATION_LOG is set. */
 void trace(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /** Reports a broken rule, and ends the run of this seed. */
@@ -125,6 +133,7 @@ const struct policy_ops *manager_policy(void);
 /** Return whether the running daemon has published a path for @link, or a usable one. */
 bool manager_has_path(const struct link *link);
 bool manager_has_usable_path(const struct link *link);
+bool manager_is_draining(const struct link *link);
 
 /* fake-dm.c, fake-netlink.c and fake-scsi.c: events for the data plane, if a daemon is running */
 void fake_dm_on_path_failed(void);
@@ -175,6 +184,8 @@ void rules_on_no_path(void);
 void rules_on_execute(const struct request *request);
 /** @silent_ms: the time since pathd last saw the connection work */
 void rules_on_drop(const struct link *link, uint64_t silent_ms);
+/** The kernel fails the I/O of all disks of @link. */
+void rules_on_offline(const struct link *link);
 void rules_on_tick(void);
 /** Returns what has not recovered from the faults yet, or NULL. */
 const char *rules_find_unrecovered(void);

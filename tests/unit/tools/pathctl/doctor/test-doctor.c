@@ -345,8 +345,7 @@ static int count_recovery_warnings(const char *root, const char *recovery_tmo)
 {
 	static const char *const replies[] = {
 		"{\"parameters\":{\"version\":\"" PATHD_VERSION
-		"\",\"plane\":\"kernel\",\"pid\":42,"
-		"\"slow_failover\":[{\"session\":0,\"disk\":\"sdd\",\"timeout_s\":130,\"recovery_timeout_s\":120}]}}",
+		"\",\"plane\":\"kernel\",\"pid\":42}}",
 		"{\"parameters\":{\"maps\":[]}}",
 		"{\"parameters\":{\"sessions\":[]}}",
 		NULL,

@@ -1096,7 +1096,7 @@ static bool is_reported(const struct plan *plan, const char *disk)
 
 static void used_plain_disks_are_reported_if_their_session_can_have_maps(void **state)
 {
-	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(plan_free) struct plan plan = { .keeps_iscsid = true }, takeover = { 0 };
 
 	/* LVM, a path, an unused disk, and a second disk of a btrfs file system. */
 	put_file(*state, SESSION_DISK(1, 0, "sdb") "/holders/dm-1/dm/uuid", "LVM-abc\n");
@@ -1122,6 +1122,8 @@ static void used_plain_disks_are_reported_if_their_session_can_have_maps(void **
 	assert_false(is_reported(&plan, "sdg"));
 	assert_false(is_reported(&plan, "sdh"));
 	assert_false(is_reported(&plan, "sdi"));
+	free(import(*state, &takeover)); /* on pathd's sessions, such a disk delays no map */
+	assert_false(is_reported(&takeover, "sdb"));
 }
 
 static void disk_that_a_process_has_open_is_reported(void **state)
