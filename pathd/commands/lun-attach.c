@@ -170,6 +170,8 @@ static void probe_missing_paths(struct lun_attach_op *attach)
 			path = lun_location_path(location, nexus);
 			if (path && path->membership == PATH_RELEASED)
 				map_place_path(path);
+			if (path && !list_empty(&path->skipped)) /* this chooses it over a clone */
+				nexus_place_skipped(nexus);
 			if (path && path->map)
 				map_unhide(path->map);
 			if (path)

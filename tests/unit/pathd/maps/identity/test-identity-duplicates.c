@@ -44,26 +44,99 @@ static void renumber(struct fixture *fixture, unsigned int from, unsigned int to
 	add_lun(fixture, to);
 }
 
-static void the_lowest_lun_is_used_and_the_other_reported(void **state)
+/* The map has LUN 0 before the clone appears as LUN 1. */
+static void log_in_and_add_clone(struct fixture *fixture)
+{
+	log_in_twice(fixture);
+	add_lun(fixture, 1);
+	rescan(fixture, 0);
+}
+
+static void a_later_clone_is_reported_once(void **state)
 {
 	struct fixture *fixture = *state;
 
-	add_lun(fixture, 1);
-	log_in_twice(fixture);
+	log_in_and_add_clone(fixture);
 	assert_uses(fixture, 0, 2);
 	assert_string_equal(refusals_of(fixture).object + strlen("path 1"), ":1");
 	rescan(fixture, 0);
 	assert_int_equal(events_named(fixture, "lun-skipped"), 2);
 }
 
-static void the_lowest_lun_is_used_although_it_responds_last(void **state)
+static void assert_uses_neither(struct fixture *fixture)
+{
+	RUN_UNTIL(fixture, refusals_of(fixture).count == 4 || status_of(fixture).maps > 0);
+	fixture_run(fixture, NULL);
+	assert_int_equal(status_of(fixture).maps, 0);
+}
+
+static void without_a_record_the_administrator_chooses(void **state)
+{
+	const struct manager_lun lun = { .target = FIXTURE_TARGET, .lun = 1 };
+	struct fixture *fixture = *state;
+	struct fixture_command_result result;
+	const struct manager_reply reply = fixture_reply(&result);
+
+	add_lun(fixture, 1);
+	log_in_twice(fixture);
+	assert_uses_neither(fixture);
+	assert_int_equal(manager_lun_attach(fixture->manager, &lun, 0, 5000, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.code, 0);
+	assert_uses(fixture, 1, 2);
+	fixture->luns[1].present = false; /* LUN 0 is now known to be a clone */
+	rescan(fixture, 0);
+	RUN_UNTIL(fixture, status_of(fixture).paths == 2);
+	fixture_run(fixture, NULL);
+	assert_int_equal(published_paths(fixture), 0);
+}
+
+static void a_clone_is_noticed_although_its_local_designator_differs(void **state)
 {
 	struct fixture *fixture = *state;
 
 	add_lun(fixture, 1);
-	fixture->luns[0].busy_commands = 6;
+	fixture->luns[0].local_naa = 1;
+	fixture->luns[1].local_naa = 2;
 	log_in_twice(fixture);
-	assert_uses(fixture, 0, 2);
+	assert_uses_neither(fixture);
+}
+
+static void a_lun_gets_no_map_before_a_slower_one_has_responded(void **state)
+{
+	struct fixture *fixture = *state;
+
+	add_lun(fixture, 1);
+	fixture->luns[1].busy_commands = 6;
+	log_in_twice(fixture);
+	assert_uses_neither(fixture);
+}
+
+static void the_remaining_lun_is_used_when_the_other_is_unmapped(void **state)
+{
+	struct fixture *fixture = *state;
+
+	add_lun(fixture, 1);
+	log_in_twice(fixture);
+	assert_uses_neither(fixture);
+	fixture->luns[0].present = false;
+	rescan(fixture, 0);
+	assert_uses(fixture, 1, 0);
+}
+
+static void a_lun_that_is_renumbered_and_cloned_at_once_is_not_followed(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_twice(fixture);
+	take_down(fixture, 1);
+	take_down(fixture, 2);
+	renumber(fixture, 0, 3);
+	add_lun(fixture, 2);
+	bring_up(fixture, 1);
+	bring_up(fixture, 2);
+	RUN_UNTIL(fixture, refusals_of(fixture).count == 4 || paths_at(fixture, 2) > 0);
+	assert_int_equal(paths_at(fixture, 2) + paths_at(fixture, 3), 0);
 }
 
 static void the_stored_lun_is_used_instead_of_a_lower_one(void **state)
@@ -121,8 +194,8 @@ static void a_clone_is_used_after_the_map_is_deleted(void **state)
 	struct fixture_command_result result;
 	struct manager_reply reply;
 
-	add_lun(fixture, 1);
-	log_in_twice(fixture);
+	log_in_and_add_clone(fixture);
+	assert_uses(fixture, 0, 2);
 	fixture->luns[0].present = false;
 	rescan(fixture, 0);
 	RUN_UNTIL(fixture, status_of(fixture).maps == 0);
@@ -167,8 +240,7 @@ static void the_configuration_can_allow_both_luns(void **state)
 {
 	struct fixture *fixture = *state;
 
-	add_lun(fixture, 1);
-	log_in_twice(fixture);
+	log_in_and_add_clone(fixture);
 	assert_uses(fixture, 0, 2);
 	configure(fixture, "[map]\nallow-duplicate-luns = yes\n");
 	RUN_UNTIL(fixture, published_paths(fixture) == 4);
@@ -183,7 +255,13 @@ static void ports_of_other_transports_use_the_same_lun(void **state)
 	add_lun(fixture, 2);
 	fixture_hotplug_port(fixture, 11, "2:0:0", 1U << 1 | 1U << 2);
 	fixture_hotplug_port(fixture, 12, "3:0:0", 1U << 1 | 1U << 2);
-	assert_uses(fixture, 1, 2);
+	fixture_run(fixture, NULL);
+	assert_int_equal(status_of(fixture).maps, 0);
+	fixture_hotplug_port(fixture, 13, "4:0:0", 1U << 2);
+	RUN_UNTIL(fixture, status_of(fixture).maps == 1);
+	rescan(fixture, 0);
+	RUN_UNTIL(fixture, paths_at(fixture, 2) == 3);
+	assert_int_equal(published_paths(fixture), 3);
 }
 
 /* ---- healthy systems ---- */
@@ -263,8 +341,7 @@ static void renumbering_is_followed_again_after_the_clone_is_unmapped(void **sta
 {
 	struct fixture *fixture = *state;
 
-	add_lun(fixture, 1);
-	log_in_twice(fixture);
+	log_in_and_add_clone(fixture);
 	assert_uses(fixture, 0, 2);
 	fixture->luns[1].present = false;
 	rescan(fixture, 0);
@@ -277,8 +354,12 @@ static void renumbering_is_followed_again_after_the_clone_is_unmapped(void **sta
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		BOTH_PLANES(the_lowest_lun_is_used_and_the_other_reported),
-		BOTH_PLANES(the_lowest_lun_is_used_although_it_responds_last),
+		BOTH_PLANES(a_later_clone_is_reported_once),
+		BOTH_PLANES(without_a_record_the_administrator_chooses),
+		BOTH_PLANES(a_clone_is_noticed_although_its_local_designator_differs),
+		BOTH_PLANES(a_lun_gets_no_map_before_a_slower_one_has_responded),
+		BOTH_PLANES(the_remaining_lun_is_used_when_the_other_is_unmapped),
+		BOTH_PLANES(a_lun_that_is_renumbered_and_cloned_at_once_is_not_followed),
 		BOTH_PLANES(the_stored_lun_is_used_instead_of_a_lower_one),
 		KERNEL_ROW(the_lun_in_the_kernel_table_is_used_if_none_is_stored),
 		BOTH_PLANES(a_clone_does_not_replace_a_missing_original),
