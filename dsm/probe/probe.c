@@ -99,6 +99,8 @@ static bool is_vague_rejection(enum dsm_probe_step step, const struct dsm_outcom
 static bool may_skip(enum dsm_probe_step step, enum probe_status result,
 		     const struct dsm_outcome *outcome)
 {
+	if (step == DSM_PROBE_STEP_FLUSH)
+		return outcome->transport == DSM_TRANSPORT_DELIVERED;
 	if (result == PROBE_STATUS_FATAL && !is_vague_rejection(step, outcome))
 		return false;
 	/*
@@ -128,6 +130,8 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 	if ((probe->step == DSM_PROBE_STEP_MODE_SENSE ||
 	     probe->step == DSM_PROBE_STEP_MODE_SENSE_10) &&
 	    (result.result == PROBE_STATUS_CONFLICT || result.result == PROBE_STATUS_FATAL))
+		probe->lun.limits.write_cache_reported = true;
+	if (probe->step == DSM_PROBE_STEP_FLUSH && result.result == PROBE_STATUS_CONFLICT)
 		probe->lun.limits.write_cache_reported = true;
 	switch (result.result) {
 	case PROBE_STATUS_RETRY:

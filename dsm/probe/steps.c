@@ -33,6 +33,7 @@ static const char *const names[] = {
 	[DSM_PROBE_STEP_RTPG_EXTENDED] = "REPORT TARGET PORT GROUPS, extended",
 	[DSM_PROBE_STEP_RTPG] = "REPORT TARGET PORT GROUPS",
 	[DSM_PROBE_STEP_READY] = "final TEST UNIT READY",
+	[DSM_PROBE_STEP_FLUSH] = "SYNCHRONIZE CACHE",
 	[DSM_PROBE_STEP_START] = "START STOP UNIT",
 	[DSM_PROBE_STEP_END] = "end",
 };
@@ -87,6 +88,8 @@ static unsigned int build(enum dsm_probe_step step, uint8_t *cdb, uint32_t *byte
 		*bytes = RTPG_BYTES;
 		return scsi_cdb_report_target_port_groups(cdb, RTPG_BYTES,
 							  step == DSM_PROBE_STEP_RTPG_EXTENDED);
+	case DSM_PROBE_STEP_FLUSH:
+		return scsi_cdb_synchronize_cache_10(cdb, 0, 1);
 	case DSM_PROBE_STEP_START:
 		return scsi_cdb_start_stop(cdb, true);
 	case DSM_PROBE_STEP_DRAIN:
@@ -230,6 +233,9 @@ int probe_step_accept(struct dsm_probe *probe, const uint8_t *data, size_t lengt
 	case DSM_PROBE_STEP_READY: /* success overrides a state from earlier sense data */
 		probe_set_sensed_state(probe, DSM_ALUA_OPTIMIZED);
 		break;
+	case DSM_PROBE_STEP_FLUSH:
+		probe->lun.limits.write_cache_reported = true;
+		break;
 	case DSM_PROBE_STEP_DRAIN:
 	case DSM_PROBE_STEP_START:
 	case DSM_PROBE_STEP_END:
@@ -263,6 +269,15 @@ static enum dsm_probe_step after_mode(const struct dsm_probe *probe)
 	return DSM_PROBE_STEP_READY;
 }
 
+/* A LUN without a caching page may still have a cache, but a flush that it rejects fails fsync(). */
+static bool needs_flush_test(const struct dsm_probe *probe)
+{
+	const struct dsm_lun *lun = &probe->lun;
+
+	return probe->config.tests_flush && lun->limits.write_cache &&
+	       !lun->limits.write_cache_reported && !lun->read_only;
+}
+
 enum dsm_probe_step probe_step_after(const struct dsm_probe *probe, enum dsm_probe_step step,
 				     bool taken)
 {
@@ -293,6 +308,8 @@ enum dsm_probe_step probe_step_after(const struct dsm_probe *probe, enum dsm_pro
 	case DSM_PROBE_STEP_START:
 		return DSM_PROBE_STEP_DRAIN;
 	case DSM_PROBE_STEP_READY:
+		return taken && needs_flush_test(probe) ? DSM_PROBE_STEP_FLUSH : DSM_PROBE_STEP_END;
+	case DSM_PROBE_STEP_FLUSH:
 	case DSM_PROBE_STEP_END:
 		break;
 	}
@@ -306,6 +323,8 @@ enum dsm_probe_step probe_step_predict(const struct dsm_probe *probe, enum dsm_p
 	 * predictable, because a LUN with TPGS has a port group.
 	 */
 	if (step == DSM_PROBE_STEP_VPD_00 && probe->step <= step)
+		return DSM_PROBE_STEP_END;
+	if (step == DSM_PROBE_STEP_READY) /* the next step depends on MODE SENSE */
 		return DSM_PROBE_STEP_END;
 	if (step == DSM_PROBE_STEP_MODE_SENSE && probe->lun.product.tpgs != 0)
 		return DSM_PROBE_STEP_RTPG_EXTENDED;

@@ -56,8 +56,8 @@ struct dsm_limits {
 	bool unmap_reads_zero;          /* LBPRZ */
 	bool rotational;                /* false if non-rotating or not reported */
 	bool write_cache;               /* WCE: needs SYNCHRONIZE CACHE; true if unknown */
-	bool write_cache_reported;      /* WCE is set, or a reservation hides the mode page */
-	bool fua;                       /* DPOFUA: FUA bits are honoured */
+	bool write_cache_reported; /* WCE is set or hidden; or no such page, but flushes work */
+	bool fua;                  /* DPOFUA: FUA bits are honoured */
 };
 
 /** The target port of a path, and the state of its target port group. */

@@ -40,6 +40,7 @@ struct dsm_probe_config {
 	bool allow_start;            /* send START STOP UNIT to a stopped LUN */
 	bool management_luns;        /* accept management LUNs, see dsm_product_is_management() */
 	bool without_limits;         /* skip VPD pages B0h to B2h */
+	bool tests_flush; /* without a caching mode page, find out whether the LUN accepts flushes */
 };
 
 /** Defaults: command timeout 5000 ms, ready timeout 30000 ms, no START STOP UNIT. */
@@ -100,6 +101,7 @@ enum dsm_probe_step {
 	DSM_PROBE_STEP_RTPG_EXTENDED,
 	DSM_PROBE_STEP_RTPG,
 	DSM_PROBE_STEP_READY,
+	DSM_PROBE_STEP_FLUSH,
 	DSM_PROBE_STEP_START,
 	DSM_PROBE_STEP_END,
 };

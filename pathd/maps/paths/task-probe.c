@@ -225,6 +225,8 @@ void task_probe(struct path *path)
 	config.without_limits = nexus->manager->setup.plane_ops->knows_limits;
 	/* The sd driver starts its disks, except on arrays where that would move the LUN. */
 	config.allow_start = !nexus->manager->setup.plane_ops->host;
+	/* The engine sends flushes to such a LUN until it rejects one. */
+	config.tests_flush = nexus->manager->setup.plane_ops->host != NULL;
 	dsm_probe_init(&task->buffer->probe, &config);
 	event.now_ms = manager_now_ms(nexus->manager);
 	step(task, &event);

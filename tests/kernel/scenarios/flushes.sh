@@ -71,3 +71,24 @@ listen
 nap 10
 equals "pathd then loads no further table" "$(loads "$map")" 0
 check "the status is ok" ctl status --check
+
+scripted unset write_cache >&2
+scripted fault 0 35 -1 02 5 20 00 >&2
+log_in_again
+check "without a caching page, fsync succeeds on a LUN that rejects flushes" writes
+scripted heal 0 >&2
+log_in_again
+intact check "without a caching page, a LUN that accepts flushes gets them" fsync_flushes
+
+scripted set write_cache true >&2
+ctl logout --all >&2
+printf '[claim]\nexclude = */*\n' >>"$work/pathd.conf"
+ctl reload >&2
+log_in 2 >&2
+check "an excluded LUN has plain disks" wait_until 5 eval '[ "$(disks_of | wc -w)" = 2 ]'
+settle
+nap 5
+rescan_without_mode_sense
+for disk in $(disks_of); do
+	intact equals "a plain disk keeps its flushes when MODE SENSE fails" "$(<"/sys/block/$disk/queue/write_cache")" "write back"
+done

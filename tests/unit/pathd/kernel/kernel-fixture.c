@@ -398,6 +398,10 @@ void disks_rescan(struct disks *disks, const struct disk_port *port, uint64_t lu
 	lun_of(port, lun)->rescans++;
 }
 
+void disks_keep_flushes(struct disks *disks, const struct disk_port *port, uint64_t lun)
+{
+}
+
 void disks_realloc_requests(struct disks *disks, const struct disk_port *port)
 {
 	host_of(port)->reallocated = true;

@@ -2246,7 +2246,7 @@ static void excluded_disk_gives_a_new_session_the_long_timeout(void **state)
 	fixture.no_found_maps = true;
 	fixture_up(&fixture, 1, 1);
 	add_plain_disk();
-	plane_kernel.host->lun_release(fixture.plane, 1, 6);
+	plane_kernel.host->lun_release(fixture.plane, 1, 6, false);
 	expect_session(1)->recovery_timeout_s = 120;
 	assert_state();
 }
@@ -2260,7 +2260,7 @@ static void configured_recovery_timeout_applies_once_pathd_has_set_one(void **st
 	plane_kernel.session_retime(fixture.plane, 1, &timers);
 	assert_int_equal(fixture.actual.sessions[1].recovery_timeout_s, 0);
 	add_plain_disk();
-	plane_kernel.host->lun_release(fixture.plane, 1, 6);
+	plane_kernel.host->lun_release(fixture.plane, 1, 6, false);
 	assert_int_equal(fixture.actual.sessions[1].recovery_timeout_s, 300);
 	plane_kernel.session_retime(fixture.plane, 1, &(struct plane_session_timers){ 0 });
 	assert_int_equal(fixture.actual.sessions[1].recovery_timeout_s, 120);

@@ -566,7 +566,7 @@ static void unpublished_maps(struct plane *plane,
 {
 }
 
-static void lun_release(struct plane *plane, uint32_t session_id, uint64_t lun)
+static void lun_release(struct plane *plane, uint32_t session_id, uint64_t lun, bool needs_flushes)
 {
 	the_fixture->kernel.lun_releases++;
 }

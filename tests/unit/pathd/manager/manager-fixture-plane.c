@@ -340,7 +340,7 @@ static void run_command(struct fixture *fixture, struct plane_command *command,
 	} else if (command->cdb[0] == SCSI_SYNCHRONIZE_CACHE_10) {
 		if (fixture->foreign & 1U << command->session_id)
 			sense(result, 5, 0x94, 1);
-		else
+		else if (command->cdb[8] == 0) /* the probe's test covers only one block */
 			fixture->flushes++;
 		return;
 	} else if (command->cdb[0] == SCSI_START_STOP_UNIT) {
@@ -531,7 +531,7 @@ static void execute(struct plane *plane, struct plane_command *command)
 		lun->ignored++;
 		return;
 	}
-	if (command->cdb[0] == SCSI_SYNCHRONIZE_CACHE_10 &&
+	if (command->cdb[0] == SCSI_SYNCHRONIZE_CACHE_10 && command->cdb[8] == 0 &&
 	    (plane->fixture->flushes_hang & 1U << command->session_id)) {
 		plane->fixture->flushes_out |= 1U << command->session_id;
 		return;
