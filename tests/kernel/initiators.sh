@@ -100,7 +100,7 @@ start_multipathd() { # [-]: with "-", reads multipath.conf from standard input i
 	wait_until 10 multipathd show daemon
 }
 # Like pathd, it uses all paths and queues I/O. User-Mode Linux has no scsi_dh_alua.
-start_multibus_multipathd() {
+start_multibus_multipathd() { # [FURTHER-SECTIONS]
 	start_multipathd - <<-CONF
 		defaults {
 			find_multipaths yes
@@ -117,5 +117,6 @@ start_multibus_multipathd() {
 			path_grouping_policy multibus
 			no_path_retry queue
 		}
+		${1:-}
 	CONF
 }
