@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # Powers off a systemd guest with default settings, in virtual time, while a map is mounted at /mnt/data.
 #   takeover   the array is silent for 30 s, and a file is not written yet
-#   leftover   two jobs outlive their service; one saves a file on SIGTERM, and the other ignores that signal
+#   leftover   jobs outlive their service; one saves a file on SIGTERM, one ignores it, and one has the map open
 #   dead       the array is silent permanently
 #   unused     the same, but the map is not mounted, and a service reads it while it stops
 #   late       the array falls silent only when the network stops, and a unit that stops later still uses the map
@@ -27,6 +27,7 @@ check_after_shutdown() { # SITUATION
 		intact equals "$1: the file is on the LUN" "$(finding orders)" "the last order"
 		equals "$1: the file system was unmounted cleanly" "$(finding dirty)" 0
 		at_most "$1: time to power off (s)" $took_s 150
+		[ "$1" != leftover ] || equals "leftover: a user of the device is stopped after the unmount" "$(finding mounts)" 0
 		;;
 	dead | retries) check "$1: the shutdown has waited for 180 s ($took_s s)" test $took_s -ge 180 -a $took_s -le 360 ;;
 	unused) at_most "unused: time to power off (s)" $took_s 60 ;;
@@ -81,7 +82,7 @@ if [ "$1" = init ]; then
 	unit jobs.service <<-'UNIT'
 		[Service]
 		KillMode=process
-		ExecStart=/bin/sh -c "sh /saving-job & sh /stubborn-job & exec sleep infinity"
+		ExecStart=/bin/sh -c "sh /saving-job & sh /stubborn-job & sh /device-job & exec sleep infinity"
 	UNIT
 	unit scanner.service <<-'UNIT'
 		[Service]
@@ -112,12 +113,14 @@ mkdir -p "$PATHD_GUEST_WORK" /mnt/data
 . "$here/../injection.sh"
 
 set_up() {
+	local options=_netdev
+	[ "$(</situation)" != leftover ] || options=defaults # only pathd-shutdown unmounts it in time
 	network 2
 	lio_disk one 32
 	mkfs.ext4 -q -E lazy_itable_init=0 /tmp/one.img
 	lio_target "$iqn" 2 one
 	systemctl start verdict.service pathd.service && log_in 2 >&2 && wait_map 2 30 && settle &&
-		mount -o _netdev "/dev/mapper/$map" /mnt/data && sync
+		mount -o "$options" "/dev/mapper/$map" /mnt/data && sync
 }
 write_file() { echo "the last order" >/mnt/data/orders; }
 set_faults() { fault "$1" on 1 && fault "$1" on 2; } # FAULT
@@ -138,6 +141,11 @@ start_jobs() {
 		cd /mnt/data
 		trap '' TERM
 		exec sleep infinity
+	JOB
+	cat >/device-job <<-'JOB'
+		exec 3</dev/mapper/mpath0
+		trap 'echo "verdict: mounts=$(grep -c /mnt/data /proc/mounts)" >/dev/kmsg; exit' TERM
+		while :; do sleep 5 3<&- & wait; done
 	JOB
 	systemctl start jobs.service && sleep 2
 }
