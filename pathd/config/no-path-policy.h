@@ -12,6 +12,13 @@ struct map_no_path {
 	uint32_t timeout_ms; /* valid with PLANE_NO_PATH_TIMEOUT */
 };
 
+/** What the target says about the LUN of a map that has no usable path. */
+enum no_path_lun {
+	NO_PATH_LUN_EXPECTED, /* nothing shows that it will not return */
+	NO_PATH_LUN_GONE, /* every portal lacks it, or reports its target as absent or forbidden */
+	NO_PATH_LUN_UNMAPPED, /* the target has unmapped it on a working session */
+};
+
 /** Everything that the no-path policy depends on. */
 struct no_path_input {
 	/* The map's settings. */
@@ -21,12 +28,11 @@ struct no_path_input {
 	bool reservation_wanted;       /* persistent reservations are configured for it */
 	uint32_t alua_delay_ms;
 
-	/* The map's state. If all are zero, the result is the policy that pathctl shows. */
+	/* The map's state. pathctl shows the result with only ->lun. */
 	bool logged_out; /* an administrator or the shutdown has logged out all paths */
 	bool draining;   /* only the write drain keeps a usable path disabled */
-	bool unmapped;   /* the target has unmapped the LUN on a working session */
-	bool gone; /* every portal lacks the LUN, or reports its target as absent or forbidden */
-	uint32_t gone_after_ms; /* how long I/O had been queued when either of these began */
+	enum no_path_lun lun;
+	uint32_t gone_after_ms; /* how long I/O had been queued when the LUN was no longer expected */
 	bool may_switch;        /* a port group switch can provide a path */
 	bool has_reservation;   /* persistent reservations are in use */
 	bool revalidating;      /* a path needs only a check or a new table to become usable */
