@@ -6,6 +6,7 @@
 #include "validate.h"
 #include "steps.h"
 
+#define FLUSH_TIMEOUT_MS 60000 /* as in the kernel's sd driver */
 #define SIZE_RETRY_MS 1000
 #define SIZE_RETRIES 5 /* pathd's limit in a transition; later, each path check probes again */
 
@@ -30,6 +31,12 @@ void dsm_probe_init(struct dsm_probe *probe, const struct dsm_probe_config *conf
 	reset_lun_data(probe);
 }
 
+/* A LUN may write out its whole cache for a flush of one block. */
+static uint32_t timeout_of(const struct dsm_probe *probe, enum dsm_probe_step step)
+{
+	return step == DSM_PROBE_STEP_FLUSH ? FLUSH_TIMEOUT_MS : probe->config.command_timeout_ms;
+}
+
 static int send_command(struct dsm_probe *probe, struct fault *fault)
 {
 	if (probe->series.commands == DSM_PROBE_COMMANDS_MAX)
@@ -37,7 +44,7 @@ static int send_command(struct dsm_probe *probe, struct fault *fault)
 				 "%s: giving up after %u commands without a usable response",
 				 dsm_probe_step_name(probe->step), DSM_PROBE_COMMANDS_MAX);
 	probe_step_build(probe->step, &probe->command);
-	probe->command.timeout_ms = probe->config.command_timeout_ms;
+	probe->command.timeout_ms = timeout_of(probe, probe->step);
 	return DSM_PROBE_SEND;
 }
 
@@ -95,6 +102,12 @@ static bool is_vague_rejection(enum dsm_probe_step step, const struct dsm_outcom
 	       sense->key == SCSI_KEY_ABORTED_COMMAND;
 }
 
+static bool rejects_flush(const struct dsm_outcome *outcome)
+{
+	return is_vague_rejection(DSM_PROBE_STEP_FLUSH, outcome) ||
+	       (outcome->sense.valid && outcome->sense.key == SCSI_KEY_ILLEGAL_REQUEST);
+}
+
 /* Whether the probe may continue although the LUN did not execute this command. */
 static bool may_skip(enum dsm_probe_step step, enum probe_status result,
 		     const struct dsm_outcome *outcome)
@@ -131,8 +144,9 @@ static int on_result(struct dsm_probe *probe, const struct dsm_probe_event *even
 	     probe->step == DSM_PROBE_STEP_MODE_SENSE_10) &&
 	    (result.result == PROBE_STATUS_CONFLICT || result.result == PROBE_STATUS_FATAL))
 		probe->lun.limits.write_cache_reported = true;
-	if (probe->step == DSM_PROBE_STEP_FLUSH && result.result == PROBE_STATUS_CONFLICT)
-		probe->lun.limits.write_cache_reported = true;
+	/* Only a rejection shows that the LUN needs no flushes. Any other error may be temporary. */
+	if (probe->step == DSM_PROBE_STEP_FLUSH)
+		probe->lun.limits.write_cache_reported = !rejects_flush(&event->outcome);
 	switch (result.result) {
 	case PROBE_STATUS_RETRY:
 		if ((result.rule->events & DSM_EVENT_IDENT_FIRST) &&
@@ -198,7 +212,7 @@ size_t dsm_probe_predict(const struct dsm_probe *probe, struct dsm_probe_command
 		if (step == DSM_PROBE_STEP_END)
 			break;
 		probe_step_build(step, &commands[count]);
-		commands[count].timeout_ms = probe->config.command_timeout_ms;
+		commands[count].timeout_ms = timeout_of(probe, step);
 	}
 	return count;
 }

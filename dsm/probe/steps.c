@@ -234,8 +234,6 @@ int probe_step_accept(struct dsm_probe *probe, const uint8_t *data, size_t lengt
 		probe_set_sensed_state(probe, DSM_ALUA_OPTIMIZED);
 		break;
 	case DSM_PROBE_STEP_FLUSH:
-		probe->lun.limits.write_cache_reported = true;
-		break;
 	case DSM_PROBE_STEP_DRAIN:
 	case DSM_PROBE_STEP_START:
 	case DSM_PROBE_STEP_END:

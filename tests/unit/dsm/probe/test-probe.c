@@ -827,6 +827,38 @@ static void mode_sense_without_sense_data_implies_write_cache(void **state)
 	}
 }
 
+/* Returns whether a LUN without a caching page gets flushes if the probe's flush has @outcome. */
+static bool needs_flushes_after(struct dsm_outcome outcome)
+{
+	struct target target = { .responses = bare,
+				 .injections = { { SCSI_SYNCHRONIZE_CACHE_10, NEVER, outcome } } };
+	struct dsm_probe_config config = dsm_probe_defaults;
+	struct dsm_probe probe;
+	struct run run = { 0 };
+
+	config.tests_flush = true;
+	dsm_probe_init(&probe, &config);
+	assert_int_equal(run_probe(&probe, &target, &run), DSM_PROBE_DONE);
+	assert_int_equal(probe.command.cdb[0], SCSI_SYNCHRONIZE_CACHE_10);
+	assert_int_equal(probe.command.timeout_ms, 60000);
+	return probe.lun.limits.write_cache_reported;
+}
+
+static void only_a_rejected_flush_implies_no_write_cache(void **state)
+{
+	struct dsm_outcome error = { .status = SCSI_CHECK_CONDITION, .sense.valid = true };
+
+	assert_true(needs_flushes_after((struct dsm_outcome){ .status = SCSI_GOOD }));
+	assert_true(
+		needs_flushes_after((struct dsm_outcome){ .status = SCSI_RESERVATION_CONFLICT }));
+	assert_false(needs_flushes_after((struct dsm_outcome)WITHOUT_SENSE));
+	error.sense.key = SCSI_KEY_MEDIUM_ERROR;
+	assert_true(needs_flushes_after(error));
+	error.sense.key = SCSI_KEY_ILLEGAL_REQUEST;
+	error.sense.asc = 0x20;
+	assert_false(needs_flushes_after(error));
+}
+
 /* Runs a probe of LIO in which only @step fails, without sense data. */
 static int probe_with_failing_step(enum dsm_probe_step step)
 {
@@ -1011,6 +1043,7 @@ int main(void)
 		cmocka_unit_test(only_an_active_port_delays_the_probe_for_its_size),
 		cmocka_unit_test(reserved_mode_page_implies_write_cache),
 		cmocka_unit_test(mode_sense_without_sense_data_implies_write_cache),
+		cmocka_unit_test(only_a_rejected_flush_implies_no_write_cache),
 		cmocka_unit_test(missing_sense_data_never_hides_an_identifier),
 		cmocka_unit_test(without_limits_skips_limit_pages),
 		cmocka_unit_test(alternating_errors_stop_at_command_limit),
