@@ -255,7 +255,7 @@ class Run:
         return self.has_plain_disk and is_failed_probe and is_during_fault and has_other
 
     def precedes_mtu_detection(self, incident):
-        failed_paths = {each.path for each in self.faults_between(incident.start, incident.start)}
+        failed_paths = {each.path for each in self.faults_between(incident.start, incident.start + max(DELAYS["mtu"]))}
         is_early = any(each.kind == "mtu" and incident.start < each.start + max(DELAYS["mtu"])
                        for each in self.causes_of(incident))
         return len(failed_paths) > 1 and is_early
