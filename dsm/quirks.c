@@ -33,8 +33,7 @@ static const struct dsm_quirks families[] = {
 		.vendor = "LIO-ORG",
 		.wwid = "36001405", /* NAA 6 and LIO's IEEE OUI */
 		.flags = QUIRK(NO_ORDERED) | QUIRK(DRAINS_AT_LOGIN) | QUIRK(CHECKS_AT_EXECUTION) |
-			 QUIRK(HIDES_APTPL_KEYS) | QUIRK(REGISTERS_DESPITE_ERROR) |
-			 QUIRK(CHECK_WITH_READ),
+			 QUIRK(REGISTERS_DESPITE_ERROR) | QUIRK(CHECK_WITH_READ),
 	},
 	/*
 	 * tgt 1.0.85 loses an all-registrants reservation when a holder is preempted, and may
@@ -147,8 +146,25 @@ const struct dsm_quirks *dsm_quirks(const struct dsm_identity *identity, const c
 	return find_family(identity, vendor, "");
 }
 
+/*
+ * FreeBSD's CTL, which TrueNAS CORE uses, puts the ports of a single controller into target port group
+ * 1. The groups from 2 are those of a pair of controllers (ctl_inquiry_evpd_devid() in ctl.c).
+ */
+static bool is_ctl_pair(const struct dsm_lun *lun)
+{
+	return lun->port.has_group && (lun->port.group_id == 2 || lun->port.group_id == 3) &&
+	       (strcmp(lun->product.vendor, "FREEBSD") == 0 ||
+		strcmp(lun->product.vendor, "TrueNAS") == 0);
+}
+
 const struct dsm_quirks *dsm_lun_quirks(const struct dsm_lun *lun)
 {
+	/* The second controller keeps a preempted key, and a restarted one mixes up the hosts' keys. */
+	static const struct dsm_quirks ctl_pair = { .name = "ctl-ha",
+						    .flags = QUIRK(INHERITS_KEYS) };
+
+	if (is_ctl_pair(lun))
+		return &ctl_pair;
 	return find_family(&lun->identity, lun->product.vendor, lun->product.product);
 }
 

@@ -13,6 +13,7 @@ client_lib = static_library(
     'lib/cluster-daemon.c',
     'lib/cluster-fence.c',
     'lib/cluster-lun.c',
+    'lib/cluster-operation.c',
     'lib/json.c',
     'lib/pr-command.c',
     'lib/text.c',

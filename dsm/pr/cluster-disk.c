@@ -34,6 +34,7 @@ static void on_data(struct dsm_disk *disk, enum scsi_pr_in action, const uint8_t
 		if (scsi_pr_capabilities_decode(data, length, &disk->capabilities) < 0)
 			disk->capabilities = (struct scsi_pr_capabilities){ 0 };
 		disk->has_capabilities = true;
+		disk->capabilities_generation = disk->keys.generation;
 	}
 }
 

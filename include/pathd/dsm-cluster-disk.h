@@ -26,8 +26,16 @@ struct dsm_disk {
 	uint8_t key_data[SCSI_PR_IN_MAX];
 	struct scsi_pr_reservation reservation;
 	bool has_capabilities;
+	uint32_t capabilities_generation; /* ->keys.generation when they were read */
 	struct scsi_pr_capabilities capabilities;
 };
+
+/** Returns whether to read the capabilities. Each REGISTER of any host can change their APTPL bit. */
+static inline bool dsm_disk_needs_capabilities(const struct dsm_disk *disk)
+{
+	return !disk->has_capabilities || (disk->capabilities.aptpl_capable &&
+					   disk->capabilities_generation != disk->keys.generation);
+}
 
 /** Returns the name of @state in the API. Static storage. */
 const char *dsm_disk_state_name(enum dsm_disk_state state);

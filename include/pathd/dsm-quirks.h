@@ -21,8 +21,7 @@ enum dsm_quirk {
 	DSM_QUIRK_DRAINS_AT_BARRIER,   /* a barrier completes only after those commands */
 	DSM_QUIRK_DRAINS_ONCE,         /* only the first session after a failure waits for them */
 
-	DSM_QUIRK_CHECKS_AT_EXECUTION, /* it checks a reservation when it executes a command */
-	DSM_QUIRK_HIDES_APTPL_KEYS, /* it lists a preserved key only after its host has logged in */
+	DSM_QUIRK_CHECKS_AT_EXECUTION,      /* it checks a reservation when it executes a command */
 	DSM_QUIRK_PREEMPT_REMOVES_ALL_KEYS, /* a PREEMPT also removes the keys of all other nodes */
 	DSM_QUIRK_PREEMPT_CAN_HANG,         /* PREEMPT AND ABORT hangs it during any login */
 	DSM_QUIRK_KEY_PER_LOGIN,            /* a registration does not apply to the next login */

@@ -52,10 +52,14 @@ static void run(struct pool_job *job)
 static void store_ids(struct manager *manager, const struct query *query)
 {
 	struct store_node node = manager->node_settings.planned;
+	uint64_t cluster_id = query->cluster_id;
 
-	if (node.cluster_id == query->cluster_id && node.node_id == query->node_id)
+	/* corosync can get a new name or UUID, but the other nodes keep their keys. */
+	if (manager->node.ids.cluster_id != 0 && cluster_check_new_ids(manager, NULL) < 0)
+		cluster_id = manager->node.ids.cluster_id;
+	if (node.cluster_id == cluster_id && node.node_id == query->node_id)
 		return;
-	node.cluster_id = query->cluster_id;
+	node.cluster_id = cluster_id;
 	node.node_id = query->node_id;
 	node_store(manager, &node, NULL);
 }

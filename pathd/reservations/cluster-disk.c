@@ -81,6 +81,31 @@ int cluster_check_new_ids(const struct manager *manager, struct fault *fault)
 	return 0;
 }
 
+int cluster_check_new_nodes(const struct manager *manager, const struct dsm_node_list *nodes,
+			    struct fault *fault)
+{
+	const struct cluster_nodes listed = cluster_read_nodes(manager);
+	const struct map *map;
+
+	list_for_each(map, &manager->maps->all, node) {
+		const struct dsm_disk *disk = map->protection.disk;
+
+		for (size_t i = 0; disk && disk->keys_are_current && i < listed.ids.count; i++) {
+			const uint16_t id = listed.ids.nodes[i];
+			const uint64_t key = reservation_key(manager->node.ids.cluster_id, id);
+
+			if (!dsm_node_list_has(nodes, id) &&
+			    scsi_pr_keys_count(&disk->keys, disk->key_data, key) > 0)
+				return fault_set(
+					fault, -EBUSY,
+					"cannot remove node %u from the list while it has a key on "
+					"map %s; run `pathctl pr fence %u` first",
+					id, map->record->stored.name, id);
+		}
+	}
+	return 0;
+}
+
 /* ---- the reboot rule ---- */
 
 bool cluster_must_reboot(const struct manager *manager)
@@ -146,6 +171,8 @@ void cluster_disk_update(struct map *map)
 	map->protection.blocked = state != DSM_DISK_JOINED;
 	if (disk->had_key && !had_key)
 		notes_set_map(manager, map->record, NOTE_HAD_KEY, true);
+	if (disk->had_key || state != DSM_DISK_JOINED)
+		notes_set_map(manager, map->record, NOTE_OWNS_KEY, state == DSM_DISK_JOINED);
 	if (state == DSM_DISK_FENCED && !must_reboot) {
 		map_event(map, EVENT_NODE_FENCED, MANAGER_EVENT_ERROR,
 			  "this node was fenced, or the array has lost its key; all cluster disks "
@@ -155,13 +182,6 @@ void cluster_disk_update(struct map *map)
 }
 
 /* ---- what the keys show ---- */
-
-bool map_wants_aptpl(const struct map *map)
-{
-	/* A fence cannot remove a preserved key that the target hides. */
-	return map->manager->setup.config->reservation.aptpl ||
-	       !map_has_quirk(map, DSM_QUIRK_HIDES_APTPL_KEYS);
-}
 
 bool map_confuses_keys(const struct map *map)
 {
@@ -198,7 +218,7 @@ static void check_keys(struct map *map, const struct dsm_node_list *listed)
 			&map->origin, CONDITION_FOREIGN_KEY,
 			"correct the node list (`pathctl node show`) on all nodes; if that node is no "
 			"longer a member, run `pathctl pr fence NODE`",
-			"node %u has a key and can write, but is not in the node list", unlisted);
+			"node %u has a key, but is not in the node list, so fences fail", unlisted);
 }
 
 static void check_target(struct map *map, const struct dsm_node_list *listed)

@@ -142,6 +142,6 @@ int session_rename(struct session *session, const char *name, struct fault *faul
 	const char *kept = node_intern_name(session->nexus.manager, name);
 
 	session_close_nexus(session);
-	session->identity.initiator_name = kept;
+	session->identity.initiator_name = session->nexus.initiator = kept;
 	return session_choose_isid(session, NULL, fault);
 }

@@ -50,6 +50,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	session->identity.initiator_name = node_intern_name(manager, request->initiator_name);
 	session->nexus.transport = "iscsi";
 	session->nexus.target = request->target->name;
+	session->nexus.initiator = session->identity.initiator_name;
 	session->nexus.portal = session->identity.portal;
 	session->nexus.interface = session->link.interface;
 	session->nexus.from = session->identity.from;

@@ -12,13 +12,15 @@
 #   generation [DISK]           prints PRGENERATION, as reported by the target
 #   registrations NAME [DISK]   prints the number of a node's registrations, as reported by the target
 #   nodes_with_keys [DISK]      prints the IDs of the nodes that have a key, as reported by the target
-#   agent ACTION [NODE [OPTION…]]   runs fence_pathd on the current node
+#   agent ACTION [NODE [OPTION…]]   runs fence_pathd on the current node; its luns= is $shared, which
+#                               join_disk extends
 #   write_to DISK               writes one block through the current node's map; cannot_write NAME NODE DISK
 # A LUN is reserved when all nodes of $node_list have joined it. The default is 1=a,2=b; if it is empty,
 # the list is left to `pathctl node set`. With reservation=yes, a map fails I/O until its node has joined it.
 
 . "$PATHD_SOURCE/tests/lib/reservations.sh"
 load_modules sg
+shared=''
 
 node_conf() { # NAME ID [LINE…]
 	local node=$1 id=$2
@@ -116,6 +118,7 @@ join_disk() { # DISK [NODE…]
 		return
 	fi
 	wwid=$(lio_wwid "$1")
+	[[ $shared == *$wwid* ]] || shared+=$wwid,
 	wait_until 6 ctl map show "$wwid"
 	check "$1 becomes a cluster disk" pr join "$wwid" || exit
 }
@@ -138,7 +141,7 @@ nodes_with_keys() { # [DISK]
 has_states() { [ "$(pr status --json | jq -r '[.reservations[].state] | join(" ")')" = "$*" ]; } # STATE…: one for each map
 agent() { # ACTION [NODE [OPTION…]]
 	"$scenario_build/tools/fence_pathd" --socket="$pathd_run/pathd.sock" --nodes="$work/nodes" --action="$1" \
-		${2:+--plug="$2"} "${@:3}"
+		--luns="$shared" ${2:+--plug="$2"} "${@:3}"
 }
 
 # Issues N direct writes of 4 KiB to $map, starting at offset 1 MiB.

@@ -9,11 +9,18 @@ node_list=${node_list-1=a,2=b}
 # ---- nodes ----
 
 # The agent uses the node list of NODE, unless $work/nodes exists. $power_timeout limits the action.
+# Its luns= is $shared, or else the LUNs that NODE has joined with join_luns.
+declare -A joined_wwids=()
 agent() { # NODE ACTION [OTHER-NODE]
 	local nodes=$work/nodes
 	[ -e "$nodes" ] || nodes=$work/$1/nodes
 	"$scenario_build/tools/fence_pathd" --socket="$work/$1/run/pathd.sock" --nodes="$nodes" \
-		--action="$2" ${3:+--plug="$3"} ${power_timeout:+--power-timeout="$power_timeout"}
+		--luns="${shared:-${joined_wwids[$1]:-}}" --action="$2" ${3:+--plug="$3"} ${power_timeout:+--power-timeout="$power_timeout"}
+}
+share() { # LUN…: sets $shared to these LUNs of start_array
+	local lun
+	shared=''
+	for lun; do shared+=$(tgt_wwid "$lun"),; done
 }
 node_log_in() { # NODE ARRAY [PORT]: logs in persistently, by default to the array's own portal
 	local portal="portal_$2"
@@ -75,7 +82,8 @@ join_luns() { # NODE LUN…: makes them cluster disks of NODE
 	local lun maps=()
 	for lun in "${@:2}"; do
 		wait_until 3 has_map "$1" "$lun"
-		maps+=("$(map_of "$1" "$lun")")
+		maps+=("$(lun_query "$1" "$lun" .wwid)")
+		joined_wwids[$1]+=${maps[-1]},
 	done
 	check "node $1 joins LUN ${*:2}" on "$1" pr join "${maps[@]}" || exit
 }

@@ -23,6 +23,7 @@ is_healthy() { # CASE NODE…
 }
 
 start_array one 4 1
+share 11 12
 
 # ---- a listed node has no storage ----
 
@@ -41,8 +42,8 @@ set_nodes 1=a,2=b a b
 end_node b KILL
 check "add a LUN: node b is fenced" on a pr fence b
 join_luns a 13
-check "add a LUN: node b is fenced again" on a pr fence b
-equals "add a LUN: that reserves it" "$(nodes_on a 13)" 1
+share 11 12 13
+equals "add a LUN: the join reserves it" "$(nodes_on a 13)" 1
 is_healthy "add a LUN" a
 boot_node b
 check "add a LUN: node b returns" reaches b unregistered 11 12
@@ -61,7 +62,7 @@ is_healthy "after the new LUN" a b
 
 add_host c 3 1=a,2=b,3=c
 join_luns c 11
-refused "add a node: monitor reports a LUN that it has not joined" "node 3 has no key" 1 eval 'set_nodes 1=a,2=b,3=c a b; agent a monitor'
+refused "add a node: pr verify reports a LUN that it has not joined" "node 3 has no key" 5 eval 'set_nodes 1=a,2=b,3=c a b; on a pr verify'
 join_luns c 12 13
 is_healthy "add a node" a b c
 
@@ -75,6 +76,7 @@ end_spawned "$spawned"
 for node in a b; do
 	check "remove a LUN: node $node leaves it" on $node pr leave "$(map_of $node 13)"
 done
+share 11 12
 check "remove a LUN: a fence succeeds" on a pr fence c
 equals "remove a LUN: it has no key" "$(keys_on a 13)" none
 check "remove a LUN: a host without a key writes to it" writes a 13
@@ -89,12 +91,10 @@ is_healthy "after the removed LUN" c
 # ---- removing a node ----
 
 end_node c KILL
-set_nodes 1=a,2=b a
-check "remove a node: status reports the key of an unlisted node" on a wait_until 3 has_problem foreign-key-registered "node 3.*pr fence"
-check "remove a node: that key does not fail monitor" agent a monitor
-set_nodes 1=a,2=b,3=c a
+refused "remove a node: the list cannot drop it before its fence" "pr fence 3" 1 on a ctl node set --nodes 1=a,2=b
 check "remove a node: node c is fenced" on a pr fence c
-set_nodes 1=a,2=b a b
+check "remove a node: the other node drops it immediately" on b ctl node set --nodes 1=a,2=b
+set_nodes 1=a,2=b a
 equals "remove a node: its keys are gone" "$(keys_on a 11), $(keys_on a 12)" "1 2, 1 2"
 is_healthy "remove a node" a b
 check_json "remove a node: status has no problem with keys" 0 'all(.problems[]; .event != "foreign-key-registered")' on b ctl status
@@ -149,6 +149,7 @@ done
 
 # ---- clearing the keys of a dead cluster ----
 
+share 11
 for node in a spare; do join_luns $node 11; done
 end_node a KILL
 end_node spare KILL

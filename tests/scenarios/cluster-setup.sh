@@ -19,6 +19,7 @@ reports() { # NODE MAPS ARGUMENT…: `pr ARGUMENT… --json` succeeds, and has a
 
 start_array one 4 1
 first=$(tgt_wwid 11) second=$(tgt_wwid 12) third=$(tgt_wwid 13)
+share 11 12
 for node in a b c; do
 	mkdir "$work/$node"
 	on $node start_pathd - <<<$'[reservation]\ncheck-interval = 60s'
@@ -109,7 +110,7 @@ reports a "disk10 disk9" verify
 # ---- a fence ----
 
 exits "an unknown name fences no node" 2 on a pr fence gamma
-refused "the fence of an unlisted ID succeeds with a warning" "warning: node 7" 0 on a pr fence 7 --all
+refused "the fence of an unknown ID fails" "node 7 is not in the node list" 1 on a pr fence 7 --all
 exits "the status of node b is ON" 0 agent a status beta
 reports a "disk10 disk9" fence beta
 check "an event reports the fence" on a has_event key-preempted
@@ -154,6 +155,7 @@ printf '[reservation]\nnode-id = 7\n' >>"$work/b/pathd.conf"
 on b ctl reload >/dev/null
 check "a member keeps its access after a change of node-id" writes b 11
 equals "it keeps its key" "$(keys_on a 11)" "1 2"
+share 11
 check "a fence of its old ID succeeds" agent a off beta
 cannot_write "it stops the writes" b 11
 end_nodes a b c

@@ -18,6 +18,7 @@ for node in a b; do
 	refused "node $node cannot join" isolates-keys 7 on $node pr join "$map"
 	check "node $node joins by force" on $node pr join "$map" --force
 done
+shared=$(on a map_field "$map" wwid)
 refused "monitor fails" isolates-keys 1 agent a monitor
 refused "the fence fails" isolates-keys 1 agent a off b
 mkdir "$work/a/devices.d"

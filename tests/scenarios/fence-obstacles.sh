@@ -32,7 +32,7 @@ done
 
 join_luns b 13
 fence_fails "not joined" "node 2 has a key.*pr join $(map_of a 13)"
-refused "not joined: monitor fails on node b too" "node 1 has no key.*pr join" 1 agent b monitor
+refused "not joined: pr verify fails on node b too" "node 1 has no key.*pr join" 5 on b pr verify
 join_luns a 13
 fence_succeeds joined 13
 
@@ -45,24 +45,25 @@ refused "foreign key: a join does not replace such a key" 1408000 6 on a pr join
 check "foreign key: node a joins by force" on a pr join "$(map_of a 14)" --force
 fence_fails "foreign key" "$(map_of a 14).*14080001"
 refused "foreign key: the status of a node without keys is not OFF" 14080001 1 \
-	eval 'printf "3 c\n" >"$work/nodes"; agent a status c'
+	eval 'printf "1 a\n2 b\n3 c\n" >"$work/nodes"; agent a status c'
 rm "$work/nodes"
 check "foreign key: node a removes it" on a pr preempt 14080001 "$(map_of a 14)" --force
 cannot_write "foreign key: node b cannot write with it" b 14
-join_luns b 14
+for node in a b; do join_luns $node 14; done
 fence_succeeds "no foreign key" 14
 
 # ---- a cluster disk is missing ----
 
 data=$(map_of a 14)
 check "detached: node a detaches a cluster disk" on a ctl lun detach "$data"
-power_timeout=1 fence_fails detached "$data.*missing"
+power_timeout=1 fence_fails detached "$(tgt_wwid 14) is missing"
 check "detached: node a attaches it" on a ctl lun attach iqn.2026-01.org.example:one 4 --wait 60s
 fence_succeeds attached 14
 
 tgt_delete_lun 1 4
 on a ctl rescan --all >/dev/null
 check "deleted: node a removes the map" wait_until 10 lacks_map a 14
+share 11 12 13
 power_timeout=1 fence_fails deleted "pr leave $data --force"
 refused "deleted: pr status fails and names the LUN" "cluster disk $data" 1 on a pr status
 check_json "deleted: status names the remedy" 0 "any(.problems[]; .hint | contains(\"pr leave $data --force\"))" on a ctl status
@@ -109,7 +110,7 @@ done
 node_log_in a volume "${gateways[0]}"
 node_log_in b volume "${gateways[1]}"
 wwid=$(on a ctl map list --json | jq -r '.maps[] | select(.serial == "same-0000") | .wwid')
-lun=${wwid: -2}
+lun=${wwid: -2} shared+=$wwid
 for node in a b; do join_luns $node "$lun"; done
 exits "gateways: monitor fails" 1 agent a monitor
 node_log_in a volume "${gateways[1]}"

@@ -62,12 +62,13 @@ exits "one cut: the watchdog restarts node a" 128 watchdog a
 check "one cut: node a is unfenced" unfence_now a
 intact check "one cut: the held write has not reached the LUN" lun_io a 21 "read -P 34 0 4k"
 
-# ---- a cluster manager fences as soon as it starts, before the node has found its slow array ----
+# ---- a cluster manager unfences and fences as soon as it starts, before the node has found its slow array ----
 
 end_node a KILL
 kill -STOP "$pid_b"
 proxy p0 delay 100 >/dev/null
 boot_node a
+check "after a reboot: the unfence succeeds" agent a on a
 check "after a reboot: the first fence succeeds" agent a off b
 proxy p0 delay 0 >/dev/null
 equals "after a reboot: it has covered the slow array" "$(keys_on a 21)" 1

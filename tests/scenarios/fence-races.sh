@@ -12,7 +12,7 @@ key_lists() { all_keys | sort -u | xargs; } # prints the registrations, once for
 luns_of_b() { all_keys | grep -c 2; }
 start_fence() { # NODE VICTIM: sets $spawned
 	spawn fence.log "$scenario_build/tools/fence_pathd" --socket="$work/$1/run/pathd.sock" --nodes="$work/$1/nodes" \
-		--action=off --plug="$2"
+		--luns="$shared" --action=off --plug="$2"
 }
 all_succeed() { local pid; for pid; do wait "$pid" || { cat "$work/fence.log"; return 1; }; done; } # PID…
 set_portal() { scripted portal "${scripted_ports[$1]}" "${@:2}" >/dev/null; }                        # INDEX KEY VALUE
@@ -28,6 +28,7 @@ for node in a b c; do
 	node_log_in $node scripted "${scripted_ports[id == 1 ? 0 : 1]}"
 	join_luns $node "${luns[@]}"
 done
+shared=${joined_wwids[a]}
 
 # ---- concurrent fences ----
 
@@ -78,7 +79,7 @@ set_portal 0 out_ms 1000
 left=${#luns[@]}
 for attempt in "${numbers[@]}" last; do
 	timeout -s KILL 3 "$scenario_build/tools/fence_pathd" --socket="$work/a/run/pathd.sock" --nodes="$work/a/nodes" \
-		--action=off --plug=b >>"$work/fence.log" 2>&1
+		--luns="$shared" --action=off --plug=b >>"$work/fence.log" 2>&1
 	status=$?
 	[ $status != 0 ] || break
 	limit=$((left > 0 ? left - 1 : 0)) left=$(luns_of_b)
@@ -97,7 +98,7 @@ return_node b
 for node in a b; do
 	check "node $node leaves the other LUNs" on $node pr leave $(for lun in "${luns[@]:1}"; do map_of $node "$lun"; done)
 done
-lun=${luns[0]}
+lun=${luns[0]} shared=${shared%%,*}
 set_portal 2 slow_opcode_action 6 # REGISTER AND IGNORE EXISTING KEY
 set_portal 2 slow_opcode_ms 3000
 set_portal 2 slow_opcode $((0x5f))

@@ -15,9 +15,8 @@ for node in a b; do
 done
 check_json "the LUN has the quirk" 0 '.reservations[0].settings.preempt_can_hang' on a pr status
 
-start_ms=$(epoch_ms)
+shared=$(on a map_field "$map" wwid) start_ms=$(epoch_ms)
 check "the fence succeeds" agent a off b
-# Every fence also waits 100 ms at its end.
-at_least "it has waited 500 ms for reconnects" $(($(epoch_ms) - start_ms)) 600
+at_least "it has waited 500 ms for reconnects" $(($(epoch_ms) - start_ms)) 500
 equals "only node a has a key" "$(scripted_keys 0)" 1,1
 end_nodes a b

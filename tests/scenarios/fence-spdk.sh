@@ -15,7 +15,7 @@ for node in a b; do
 	refused "node $node cannot join" isolates-keys 7 on $node pr join "$map"
 	check "node $node joins by force" on $node pr join "$map" --force
 done
-lun=$(on a map_field "$map" 'wwid[-2:]')
+shared=$(on a map_field "$map" wwid) lun=${shared: -2}
 equals "the status has one warning" "$(on a problem_count fence-unreliable isolates-keys)" 1
 check_json "the LUN is not covered" 0 'all(.reservations[]; .covered | not)' on a pr status
 refused "monitor fails" isolates-keys 1 agent a monitor

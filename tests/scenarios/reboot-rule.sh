@@ -33,6 +33,7 @@ for node in a b c; do
 	check "node $node has its maps" reaches $node off 11 12 21 || exit
 done
 join_luns a 11 21
+share 11 21
 
 # ---- the nodes are fenced before their first join ----
 

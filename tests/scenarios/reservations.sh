@@ -34,7 +34,7 @@ for node in a b; do
 	check "node $node can write" writes $node 11
 done
 
-# ---- node a holds the reservation, and needs no command to keep its access ----
+# ---- node a holds the reservation, and needs no command to keep its access during this boot ----
 
 equals "node a holds the reservation" "$(on a pr_field holder)" aabbccccbbaa0001
 on a start_traffic 600
@@ -48,6 +48,8 @@ start_node a 1
 check "restart: both paths are registered again" wait_until 3 has_both_paths a
 check "restart: node a can write" writes a 11
 reboot_node a
+check "reboot: node a does not take the listed key for its own" reaches a unregistered 11
+check "reboot: it is unfenced" agent a on a
 check "reboot: both paths are registered again" wait_until 3 has_both_paths a
 check "reboot: node a can write" writes a 11
 

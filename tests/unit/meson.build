@@ -326,6 +326,7 @@ unit_tests = {
       '../../tools/lib/cluster.c',
       '../../tools/lib/cluster-fence.c',
       '../../tools/lib/cluster-lun.c',
+      '../../tools/lib/cluster-operation.c',
     ),
   },
   'tools/lib/open-iscsi/test-record' : {'deps' : [open_iscsi_dep]},

@@ -2,9 +2,12 @@
 #include "cluster-daemon.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <json-c/json.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -12,6 +15,7 @@
 #include "base/cleanup.h"
 #include "base/hex.h"
 
+#include "pathd/cause.h"
 #include "pathd/reservation-key.h"
 #include "pathd/scsi-sense.h"
 
@@ -41,6 +45,10 @@ static bool has_text(struct json_object *object, const char *name, const char *t
 
 static void read_map(struct json_object *in, struct cluster_map *out)
 {
+	static const char *const modes[] = { [CLUSTER_MODE_AUTO] = "auto",
+					     [CLUSTER_MODE_YES] = "yes",
+					     [CLUSTER_MODE_NO] = "no",
+					     [CLUSTER_MODE_SCSI2] = "scsi2" };
 	struct json_object *settings = member_of(in, "settings");
 
 	snprintf(out->name, sizeof(out->name), "%s", text_of(in, "map"));
@@ -50,11 +58,14 @@ static void read_map(struct json_object *in, struct cluster_map *out)
 		if (has_text(in, "state", dsm_disk_state_name(state)))
 			out->state = state;
 	out->was_joined = flag_of(in, "was_joined");
-	out->is_scsi2 = has_text(settings, "mode", "scsi2");
-	out->may_join = !out->is_scsi2 && !has_text(settings, "mode", "no");
+	for (enum cluster_mode mode = 0; mode < ARRAY_SIZE(modes); mode++)
+		if (has_text(settings, "mode", modes[mode]))
+			out->mode = mode;
 	reservation_key_parse(text_of(in, "key"), &out->key, NULL);
 	out->type = (enum scsi_pr_type)number_of(settings, "type");
-	out->wants_aptpl = flag_of(settings, "aptpl");
+	out->aptpl = flag_of(settings, "aptpl") ? CLUSTER_APTPL_ON : CLUSTER_APTPL_OFF;
+	if (flag_of(settings, "keeps_aptpl"))
+		out->aptpl = CLUSTER_APTPL_KEEP;
 	out->checks_at_execution = flag_of(settings, "checks_at_execution");
 	out->preempt_can_hang = flag_of(settings, "preempt_can_hang");
 	out->confuses_keys = flag_of(settings, "confuses_keys");
@@ -63,21 +74,40 @@ static void read_map(struct json_object *in, struct cluster_map *out)
 
 		if (!has_text(path, "reason", "down"))
 			out->sessions[out->session_count++] = (uint32_t)number_of(path, "session");
+		if (!*out->initiator)
+			snprintf(out->initiator, sizeof(out->initiator), "%s",
+				 text_of(path, "initiator"));
 	}
+}
+
+/* A node list may have the short or the fully qualified name of a host. */
+static bool is_same_host(const char *a, const char *b)
+{
+	const size_t length = MIN_OF(strlen(a), strlen(b));
+	const char next = a[length] ?: b[length];
+
+	return length > 0 && strncasecmp(a, b, length) == 0 && (next == '\0' || next == '.');
 }
 
 static void read_cluster(struct json_object *in, struct cluster_node *out)
 {
+	const uint16_t own_id = (uint16_t)number_of(in, "node_id");
+	char host[HOST_NAME_MAX + 1] = "";
 	uint64_t cluster_id;
 
-	if (has(in, "node_id") &&
+	gethostname(host, sizeof(host));
+	if (own_id != 0 &&
 	    reservation_cluster_parse(text_of(in, "cluster_id"), &cluster_id, NULL) == 0)
-		out->key = reservation_key(cluster_id, (uint16_t)number_of(in, "node_id"));
+		out->key = reservation_key(cluster_id, own_id);
 	for (size_t i = 0; i < length_of(in, "nodes"); i++) {
 		struct json_object *node = element_of(in, "nodes", i);
+		const uint16_t id = (uint16_t)number_of(node, "node");
 
 		if (flag_of(node, "listed"))
-			dsm_node_list_add(&out->nodes, (uint16_t)number_of(node, "node"));
+			dsm_node_list_add(&out->nodes, id);
+		/* A short host name can match several nodes. */
+		if (is_same_host(text_of(node, "name"), host) && out->host_id != own_id)
+			out->host_id = id;
 	}
 }
 
@@ -230,4 +260,30 @@ int cluster_daemon_waive_reboot(const char *socket, int timeout_ms, struct fault
 	cleanup(json_putp) struct json_object *reply = NULL;
 
 	return pathd_call(socket, "WaiveReboot", NULL, timeout_ms, &reply, fault);
+}
+
+/* ---- the lock ---- */
+
+/* The directory may belong to the daemon's user, so this follows no link and waits for no FIFO. */
+int cluster_daemon_lock(const char *socket, struct fault *fault)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	snprintf(path, sizeof(path), "%s.lock", socket);
+	fd = open(path, O_RDONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return fault_set_cause(fault, errno == ENOENT ? CAUSE_NO_DAEMON : CAUSE_FROM_ERRNO,
+				       -errno, "cannot open %s: %s", path, strerror(errno));
+	if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+		return fd;
+	close(fd);
+	return fault_set(fault, -EBUSY,
+			 "another join, leave or unfence is running on this node; repeat the "
+			 "command when that has finished");
+}
+
+void cluster_daemon_unlock(int lock)
+{
+	close(lock);
 }

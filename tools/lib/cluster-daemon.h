@@ -22,14 +22,19 @@ struct cluster_map {
 	char name[MAP_NAME_SIZE];
 	char wwid[MAP_NAME_SIZE];
 	char lun_id[MAP_NAME_SIZE]; /* as the LUN reports it, and so the same on all nodes */
+	char initiator[SCSI_PR_INITIATOR_SIZE]; /* this host's name on an iSCSI path, or "" */
 	enum dsm_disk_state state;
-	bool is_missing;        /* a cluster disk without a map; only ->name is valid */
-	bool was_joined;        /* a first join has succeeded, and no leave has followed */
-	bool may_join;          /* the configuration allows it to be a cluster disk */
-	bool is_scsi2;          /* it has the keys of the cluster's nodes for another purpose */
+	bool is_missing;    /* a cluster disk without a map; only ->name is valid */
+	bool was_joined;    /* a first join has succeeded, and no leave has followed */
+	enum cluster_mode { /* the option `reservation` */
+			    CLUSTER_MODE_AUTO,
+			    CLUSTER_MODE_YES,
+			    CLUSTER_MODE_NO,
+			    CLUSTER_MODE_SCSI2, /* it has the keys of the cluster's nodes for another purpose */
+	} mode;
 	uint64_t key;           /* the key that the daemon keeps on the paths; 0: none */
 	enum scsi_pr_type type; /* the reservation type to use; NONE: the best one that the LUN has */
-	bool wants_aptpl;
+	enum { CLUSTER_APTPL_OFF, CLUSTER_APTPL_ON, CLUSTER_APTPL_KEEP } aptpl;
 	bool checks_at_execution; /* DSM_QUIRK_CHECKS_AT_EXECUTION */
 	bool preempt_can_hang;    /* DSM_QUIRK_PREEMPT_CAN_HANG */
 	bool confuses_keys;       /* DSM_QUIRK_INHERITS_KEYS or DSM_QUIRK_SHIFTS_KEYS */
@@ -43,6 +48,7 @@ struct cluster_node {
 	struct dsm_node_list nodes;
 	struct cluster_map *maps; /* the caller frees it */
 	size_t map_count;
+	uint16_t host_id; /* under which the node list has this host's name; 0: none */
 };
 
 /** cluster_daemon_list - get this node's state, with all maps or, if @map is not NULL, with that one. */
@@ -81,6 +87,15 @@ bool cluster_daemon_can_open(const char *socket, const char *map, int timeout_ms
 
 /** cluster_daemon_waive_reboot - let this node register although it has lost a key during this boot. */
 int cluster_daemon_waive_reboot(const char *socket, int timeout_ms, struct fault *fault);
+
+/**
+ * cluster_daemon_lock - take this node's lock for changes of its own key. Does not block.
+ *
+ * Returns a handle for cluster_daemon_unlock(), or a negative errno in @fault: -EBUSY if another
+ * process has the lock. The lock survives a restart of the daemon, and ends with the process.
+ */
+[[nodiscard]] int cluster_daemon_lock(const char *socket, struct fault *fault);
+void cluster_daemon_unlock(int lock);
 
 /** Returns the monotonic time. */
 int64_t cluster_now_ms(void);

@@ -14,8 +14,8 @@
 
 #include "cluster-lun.h"
 
-#define SETTLE_MS \
-	100 /* estimate: writes that LIO has queued with a flush finish this soon after it */
+#define DATA_OUT_MS 4000 /* LIO drops a write whose data is overdue, by default after 3 s */
+#define REREAD_MS 1000   /* our limit: `pr status` must work while a LUN hangs */
 #define RECONNECT_MS 500 /* estimate: sessions that reconnect together have logged in by then */
 
 static uint16_t victim_of(const struct lun *lun)
@@ -23,15 +23,40 @@ static uint16_t victim_of(const struct lun *lun)
 	return reservation_key_node(lun->operation->victim_key);
 }
 
-static int fail_not_joined(struct lun *lun, uint16_t node)
+/* ---- first pass: a node that cannot finish removes no key, so that the other node can win ---- */
+
+/*
+ * The victim may own a key that the node list does not explain, even if it has another one. A fence of
+ * an unlisted ID is exempt, because that is how such keys are removed.
+ */
+static int check_keys_are_listed(struct lun *lun)
 {
-	return fault_set(lun->operation->fault, -ENODATA,
-			 "node %u has a key on a LUN that this node has not joined, and so cannot "
-			 "fence on; run `pathctl pr join %.128s`",
-			 node, lun->map.name);
+	const struct operation *operation = lun->operation;
+	const struct dsm_node_list *listed = &operation->nodes;
+
+	if (operation->call->force || listed->count == 0 ||
+	    (operation->victim_key != 0 && !dsm_node_list_has(listed, victim_of(lun))))
+		return 0;
+	for (uint32_t i = 0; i < lun->keys.count; i++) {
+		const uint64_t key = scsi_pr_key_at(lun->key_data, i);
+		const uint16_t node = reservation_key_node(key);
+
+		if (key != operation->own_key && !dsm_node_list_has(listed, node))
+			return fault_set(
+				operation->fault, -EKEYREJECTED,
+				"node %u has a key, but is not in the node list; correct the "
+				"list, or run `pathctl pr fence %u` if that node is gone",
+				node, node);
+	}
+	return 0;
 }
 
-/* ---- first pass: a node that cannot finish removes no key, so that the other node can win ---- */
+static int check_all_keys(struct lun *lun)
+{
+	if (lun_check_exclusive(lun) < 0)
+		return lun->operation->fault->code;
+	return check_keys_are_listed(lun);
+}
 
 /* The LUN can list this node's key for another host, or for a path that no longer exists. */
 static int check_can_fence(struct lun *lun)
@@ -41,17 +66,41 @@ static int check_can_fence(struct lun *lun)
 	if (lun_read_as_member(lun) < 0)
 		return fault->code;
 	if (lun->map.state != DSM_DISK_JOINED)
-		return fault_set(fault, -ENOKEY, "the paths of this node have no key");
-	return lun_check_exclusive(lun);
+		return fault_set(
+			fault, -ENOKEY,
+			"this node has not joined the shared LUN; run `pathctl pr join %.128s`",
+			lun->map.name);
+	return check_all_keys(lun);
 }
 
-static int check_victim_is_absent(struct lun *lun)
+/* An ID that is neither listed nor registered is probably a typing error. */
+static int check_victim_exists(const struct operation *operation, uint16_t node)
 {
-	return lun_lists_key(lun, lun->operation->victim_key) ? fail_not_joined(lun, victim_of(lun))
-							      : 0;
+	for_each_lun(lun, operation)
+		if (lun->is_selected && lun_may_have_key(lun, operation->victim_key))
+			return 0;
+	if (dsm_node_list_has(&operation->nodes, node))
+		return 0;
+	return fault_set(operation->fault, -ENOENT,
+			 "node %u is not in the node list, and has no key; `pathctl node show` "
+			 "lists the nodes",
+			 node);
 }
 
-/* ---- second pass: remove the key, and end the commands that the LUN has accepted with it ---- */
+/* The victim may use a shared LUN without having a key there. */
+static int check_peers_are_absent(struct lun *lun)
+{
+	const uint16_t peer = lun_find_peer(lun);
+
+	if (peer == 0)
+		return 0;
+	return fault_set(lun->operation->fault, -ENODATA,
+			 "node %u has a key on a LUN that this node has not joined, and so cannot "
+			 "fence on; run `pathctl pr join %.128s`",
+			 peer, lun->map.name);
+}
+
+/* ---- second pass: remove the key ---- */
 
 /*
  * After an outage, the first pass completes as soon as one path is back, which is just when the
@@ -67,14 +116,14 @@ static void wait_for_reconnects(const struct operation *operation)
 		cluster_sleep(RECONNECT_MS);
 }
 
-/* After a conflict, the fence continues only if the victim's key is the one that was missing. */
+/* Returns 1 if this command has removed the victim's key, 0 if that key was missing, or an error. */
 static int preempt(struct lun *lun, enum scsi_pr_out action)
 {
 	struct operation *operation = lun->operation;
 	const int result = lun_remove_key(lun, action, operation->victim_key);
 
 	if (result != -EBADE)
-		return result;
+		return result < 0 ? result : 1;
 	if (lun_read_as_member(lun) < 0)
 		return operation->fault->code;
 	if (lun_lists_key(lun, operation->victim_key))
@@ -87,22 +136,50 @@ static int preempt(struct lun *lun, enum scsi_pr_out action)
 
 static int remove_victim(struct lun *lun)
 {
-	int result;
+	const bool was_reserved = lun_is_reserved(lun);
+	int result = -EOPNOTSUPP;
 
 	if (lun_reserve(lun) < 0)
 		return lun->operation->fault->code;
 	if (!lun_may_have_key(lun, lun->operation->victim_key))
 		return 0;
-	/* An abort or a reset can hang such a target. The third pass flushes instead. */
-	if (lun->map.checks_at_execution)
+	/* On such a target, an abort misses commands, and can hang it. */
+	if (!lun->map.checks_at_execution)
+		result = preempt(lun, SCSI_PR_PREEMPT_AND_ABORT);
+	if (result == -EOPNOTSUPP)
 		return preempt(lun, SCSI_PR_PREEMPT);
-	result = preempt(lun, SCSI_PR_PREEMPT_AND_ABORT);
-	if (result != -EOPNOTSUPP)
-		return result;
-	return preempt(lun, SCSI_PR_PREEMPT) < 0 ? lun->operation->fault->code : lun_reset(lun);
+	/* An abort misses the writes that an unreserved LUN has accepted on paths without a key. */
+	lun->is_aborted = result == 1 && was_reserved;
+	return result;
 }
 
-/* ---- third pass: verify. This also finds a victim that was unfenced during the second. ---- */
+/* ---- third pass: end the writes that the LUN has accepted from the victim ---- */
+
+/* A reset can hang LIO while a write of a crashed victim still waits for its data. */
+static int wait_for_partial_writes(const struct operation *operation)
+{
+	bool can_hang = false;
+
+	for_each_lun(lun, operation)
+		can_hang |= lun->is_selected && lun->map.checks_at_execution;
+	if (!can_hang)
+		return 0;
+	if (operation_left_ms(operation) <= DATA_OUT_MS)
+		return fault_set(operation->fault, -ENODATA,
+				 "the time limit does not leave the %d s that a fence must wait on "
+				 "this target; raise it, and repeat the fence",
+				 DATA_OUT_MS / 1000);
+	cluster_sleep(DATA_OUT_MS);
+	return 0;
+}
+
+/* A missing key proves nothing: whatever has removed it may not have waited for the writes. */
+static int end_writes(struct lun *lun)
+{
+	return lun->is_aborted ? 0 : lun_reset(lun);
+}
+
+/* ---- fourth pass: verify. This also finds a victim that was unfenced meanwhile. ---- */
 
 /* Gateways may keep separate lists of keys. */
 static int check_each_path(struct lun *lun)
@@ -110,7 +187,7 @@ static int check_each_path(struct lun *lun)
 	for (size_t i = 0; i < lun->map.session_count; i++) {
 		const uint32_t session = lun->map.sessions[i];
 
-		if (lun_read_keys_on(lun, session) &&
+		if (lun_read_keys_on(lun, session, operation_left_ms(lun->operation)) &&
 		    lun_may_have_key(lun, lun->operation->victim_key))
 			return fault_set(lun->operation->fault, -ENODATA,
 					 "node %u still has a key on the portal of session %u; the "
@@ -135,9 +212,7 @@ static int verify_fence(struct lun *lun)
 	if (!lun_is_reserved(lun))
 		return fault_set(fault, -ENODATA,
 				 "the reservation is gone, so any host can write; repeat the fence");
-	if (check_each_path(lun) < 0)
-		return fault->code;
-	return lun->map.checks_at_execution ? lun_flush(lun) : 0;
+	return check_each_path(lun);
 }
 
 static int report_fence(struct lun *lun)
@@ -158,26 +233,25 @@ int cluster_fence(const struct cluster_call *call, uint16_t node, struct fault *
 	if (operation.victim_key == operation.own_key)
 		return fault_set(fault, -EINVAL, "a node cannot fence itself");
 	if (operation_run(&operation, check_can_fence) < 0 ||
-	    operation_run_on_other_maps(&operation, check_victim_is_absent) < 0)
+	    operation_run_on_other_maps(&operation, check_peers_are_absent) < 0 ||
+	    check_victim_exists(&operation, node) < 0)
 		return fault->code;
 	wait_for_reconnects(&operation);
 	if (operation_run(&operation, remove_victim) < 0 ||
+	    wait_for_partial_writes(&operation) < 0 || operation_run(&operation, end_writes) < 0 ||
 	    operation_run(&operation, verify_fence) < 0)
 		return fault->code;
-	cluster_sleep(SETTLE_MS);
 	return operation_run(&operation, report_fence);
 }
 
 /* ---- would a fence succeed? ---- */
 
-static int check_peers_are_absent(struct lun *lun)
+static int check_set_up(struct lun *lun)
 {
-	const uint16_t peer = lun_find_peer(lun);
-
-	return peer != 0 ? fail_not_joined(lun, peer) : 0;
+	return lun->is_omitted ? lun_fail_omitted(lun) : lun_check_name_is_unique(lun);
 }
 
-/* A node that has joined only some cluster disks would fence only on those. */
+/* Without a cluster manager's list, a node that has joined only some LUNs fences only on those. */
 static int check_same_nodes(struct lun *lun)
 {
 	const struct operation *operation = lun->operation;
@@ -222,14 +296,14 @@ int cluster_check(const struct cluster_call *call, struct fault *fault)
 	cleanup(operation_free) struct operation operation = { 0 };
 
 	if (operation_start(&operation, call, fault) < 0 ||
-	    operation_check_not_fenced(&operation) < 0 ||
+	    operation_check_not_fenced(&operation) < 0 || operation_check_listed(&operation) < 0 ||
 	    operation_run(&operation, check_can_fence) < 0 ||
-	    operation_check_listed(&operation) < 0)
+	    operation_run(&operation, check_set_up) < 0)
 		return fault->code;
 	if (call->map_count == 0 &&
 	    operation_run_on_other_maps(&operation, check_peers_are_absent) < 0)
 		return fault->code;
-	if (operation_run(&operation, check_same_nodes) < 0)
+	if (call->shared_count == 0 && operation_run(&operation, check_same_nodes) < 0)
 		return fault->code;
 	return operation_run(&operation, restore_reservation);
 }
@@ -241,7 +315,7 @@ static int check_victim_is_locked_out(struct lun *lun)
 	if (!lun_is_reserved(lun))
 		return fault_set(lun->operation->fault, -ENODATA,
 				 "the LUN is not reserved, so a node without a key can write");
-	return lun_check_exclusive(lun);
+	return check_all_keys(lun);
 }
 
 int cluster_has_access(const struct cluster_call *call, uint16_t node, struct fault *fault)
@@ -256,15 +330,18 @@ int cluster_has_access(const struct cluster_call *call, uint16_t node, struct fa
 			return 1;
 	if (operation_run(&operation, check_victim_is_locked_out) < 0)
 		return fault->code;
-	return operation_run_on_other_maps(&operation, check_victim_is_absent);
+	return operation_run_on_other_maps(&operation, check_peers_are_absent);
 }
 
-void cluster_reread(const struct cluster_call *call)
+void cluster_reread(const char *socket, const char *map)
 {
+	const struct cluster_call call = {
+		.socket = socket, .timeout_ms = REREAD_MS, .maps = &map, .map_count = map != NULL
+	};
 	cleanup(operation_free) struct operation operation = { 0 };
 	struct fault ignored = { 0 };
 
-	if (operation_start(&operation, call, &ignored) < 0)
+	if (operation_start(&operation, &call, &ignored) < 0)
 		return;
 	for_each_lun(lun, &operation)
 		if (lun->is_selected && lun->map.state != DSM_DISK_OFF &&

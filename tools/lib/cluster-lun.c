@@ -7,33 +7,13 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "base/cleanup.h"
 
 #include "pathd/cause.h"
 #include "pathd/reservation-key.h"
 #include "pathd/scsi-cdb.h"
 
-#define RETRY_MS 100   /* our choice: the delay before a LUN is tried again */
-#define ATTEMPTS_MAX 8 /* our limit: without that delay, after a unit attention or a busy LUN */
+#define ATTEMPTS_MAX 8       /* our limit: without a delay, after a unit attention or a busy LUN */
 #define PATH_TIMEOUT_MS 2000 /* our limit: a fence does not wait for one path that hangs */
-#define OTHER_MAPS_MS 5000   /* our limit: nor for arrays that the cluster may not use */
-
-int operation_left_ms(const struct operation *operation)
-{
-	return (int)MAX_OF(operation->deadline_ms - cluster_now_ms(), 1);
-}
-
-/* Sleeps before another attempt. Returns false if the attempts since @since_ms must end. */
-static bool wait_to_retry(const struct operation *operation, int64_t since_ms)
-{
-	const int64_t end_ms = MIN_OF(since_ms + operation->call->wait_ms, operation->deadline_ms);
-
-	/* An attempt at the deadline would replace the cause with a timeout. */
-	if (cluster_now_ms() + 2 * RETRY_MS >= end_ms)
-		return false;
-	cluster_sleep(RETRY_MS);
-	return true;
-}
 
 /* ---- commands ---- */
 
@@ -81,7 +61,7 @@ static int execute(struct lun *lun, const struct cluster_command *command, const
 
 	do
 		result = execute_once(lun, command, operation_left_ms(lun->operation));
-	while (is_transient(result) && wait_to_retry(lun->operation, since_ms));
+	while (is_transient(result) && operation_wait_to_retry(lun->operation, since_ms));
 	return result < 0 ? fail_command(lun, result, name) : result;
 }
 
@@ -168,16 +148,16 @@ int lun_read_as_member(struct lun *lun)
 			       ? fault_set(lun->operation->fault, -EKEYREVOKED, "%s",
 					   DSM_DISK_REBOOT_REASON)
 			       : 0;
-	if (lun->map.state != DSM_DISK_OFF && !lun->map.was_joined)
+	if (!lun->map.was_joined)
 		return fault_set(
 			lun->operation->fault, -ENOKEY,
-			"this node has not joined the cluster disk; run `pathctl pr join %.128s`",
+			"this node has not joined the shared LUN; run `pathctl pr join %.128s`",
 			lun->map.name);
 	return fault_set(lun->operation->fault, -ENOKEY,
 			 "this node has no key: it was fenced, or the array has lost its keys");
 }
 
-static bool read_keys_on(struct lun *lun, uint32_t session, int timeout_ms)
+bool lun_read_keys_on(struct lun *lun, uint32_t session, int limit_ms)
 {
 	uint8_t data[SCSI_PR_IN_MAX];
 	struct cluster_command command = pr_in(SCSI_PR_READ_KEYS, data);
@@ -185,7 +165,7 @@ static bool read_keys_on(struct lun *lun, uint32_t session, int timeout_ms)
 	int length;
 
 	command.session = &session;
-	length = execute_once(lun, &command, timeout_ms);
+	length = execute_once(lun, &command, MIN_OF(limit_ms, PATH_TIMEOUT_MS));
 	if (length < 0 || scsi_pr_keys_decode(data, (size_t)length, &keys) < 0)
 		return false;
 	memcpy(lun->key_data, data, (size_t)length);
@@ -193,9 +173,30 @@ static bool read_keys_on(struct lun *lun, uint32_t session, int timeout_ms)
 	return true;
 }
 
-bool lun_read_keys_on(struct lun *lun, uint32_t session)
+/* LIO gives the registrations of one host to any other with its name. READ FULL STATUS is optional. */
+int lun_check_name_is_unique(struct lun *lun)
 {
-	return read_keys_on(lun, session, PATH_TIMEOUT_MS);
+	const struct operation *operation = lun->operation;
+	struct scsi_pr_registration each;
+	uint8_t data[SCSI_PR_IN_MAX];
+	size_t offset = 0;
+	int length;
+
+	if (operation->call->force || !*lun->map.initiator || lun_find_peer(lun) == 0)
+		return 0;
+	length = execute_in(lun, SCSI_PR_READ_FULL_STATUS, data);
+	if (length < 0)
+		return length == -EOPNOTSUPP ? 0 : length;
+	while (scsi_pr_status_next(data, (size_t)length, &offset, &each) > 0)
+		if (each.key != operation->own_key &&
+		    strcasecmp(each.initiator, lun->map.initiator) == 0)
+			return fault_set(
+				operation->fault, -EKEYREJECTED,
+				"node %u has this host's initiator name, so a fence could hit both "
+				"or neither; change it with `pathctl node set --name` and log in "
+				"again, or fence that node if this host replaces it",
+				reservation_key_node(each.key));
+	return 0;
 }
 
 /* REPORT CAPABILITIES is optional, so a LUN that rejects it has no capabilities. */
@@ -212,13 +213,15 @@ static int read_capabilities(struct lun *lun, struct scsi_pr_capabilities *out)
 /* The APTPL bit of any REGISTER applies to the whole LUN, even that of an unregistration. */
 int lun_register(struct lun *lun, uint64_t key)
 {
+	const bool forces = lun->map.aptpl == CLUSTER_APTPL_ON;
+	const bool keeps = lun->map.aptpl == CLUSTER_APTPL_KEEP && lun->keys.total > 0;
+	struct scsi_pr_parameters parameters = { .service_key = key };
 	struct scsi_pr_capabilities capabilities = { 0 };
 
-	if (lun->map.wants_aptpl && read_capabilities(lun, &capabilities) < 0)
+	if ((forces || keeps) && read_capabilities(lun, &capabilities) < 0)
 		return lun->operation->fault->code;
-	return execute_out(lun, SCSI_PR_REGISTER_AND_IGNORE, SCSI_PR_TYPE_NONE,
-			   &(struct scsi_pr_parameters){ .service_key = key,
-							 .aptpl = capabilities.aptpl_capable });
+	parameters.aptpl = capabilities.aptpl_capable && (forces || capabilities.aptpl_active);
+	return execute_out(lun, SCSI_PR_REGISTER_AND_IGNORE, SCSI_PR_TYPE_NONE, &parameters);
 }
 
 int lun_reserve(struct lun *lun)
@@ -265,11 +268,12 @@ int lun_remove_key(struct lun *lun, enum scsi_pr_out action, uint64_t key)
 							 .service_key = key });
 }
 
-/* The daemon does not choose among the paths for such a command, and some may be in standby. */
-static int execute_on_any_path(struct lun *lun, struct cluster_command command, const char *name)
+/* The daemon does not choose among the paths for a reset, and some may be in standby. */
+int lun_reset(struct lun *lun)
 {
 	struct operation *operation = lun->operation;
 	const int64_t since_ms = cluster_now_ms();
+	struct cluster_command command = { 0 };
 	int result;
 
 	do {
@@ -280,21 +284,8 @@ static int execute_on_any_path(struct lun *lun, struct cluster_command command, 
 			command.session = &lun->map.sessions[i];
 			result = execute_once(lun, &command, operation_left_ms(operation));
 		}
-	} while (is_transient(result) && wait_to_retry(operation, since_ms));
-	return result < 0 ? fail_command(lun, result, name) : 0;
-}
-
-int lun_reset(struct lun *lun)
-{
-	return execute_on_any_path(lun, (struct cluster_command){ 0 }, "LOGICAL UNIT RESET");
-}
-
-int lun_flush(struct lun *lun)
-{
-	struct cluster_command command = { 0 };
-
-	command.cdb_length = scsi_cdb_synchronize_cache_10(command.cdb, 0, 0);
-	return execute_on_any_path(lun, command, "SYNCHRONIZE CACHE");
+	} while (is_transient(result) && operation_wait_to_retry(operation, since_ms));
+	return result < 0 ? fail_command(lun, result, "LOGICAL UNIT RESET") : 0;
 }
 
 /* ---- what the last read has shown ---- */
@@ -330,14 +321,33 @@ uint16_t lun_find_peer(const struct lun *lun)
 	return 0;
 }
 
+static bool is_fenced(const struct operation *operation, uint64_t key)
+{
+	for_each_lun(lun, operation)
+		if (lun->map.was_joined && lun_is_reserved(lun) && !lun_may_have_key(lun, key))
+			return true;
+	return false;
+}
+
 uint16_t lun_find_absent_node(const struct lun *lun)
 {
-	const struct dsm_node_list *listed = &lun->operation->nodes;
+	const struct operation *operation = lun->operation;
 
-	for (size_t i = 0; i < listed->count; i++)
-		if (!lun_may_have_key(lun, operation_key_of(lun->operation, listed->nodes[i])))
-			return listed->nodes[i];
+	for (size_t i = 0; i < operation->nodes.count; i++) {
+		const uint64_t key = operation_key_of(operation, operation->nodes.nodes[i]);
+
+		if (!lun_may_have_key(lun, key) && !is_fenced(operation, key))
+			return operation->nodes.nodes[i];
+	}
 	return 0;
+}
+
+int lun_fail_omitted(struct lun *lun)
+{
+	return fault_set(lun->operation->fault, -EOPNOTSUPP,
+			 "luns= omits this cluster disk; add %.80s to it, or run `pathctl pr leave "
+			 "%.80s` if the cluster no longer uses the LUN",
+			 lun->map.wwid, lun->map.name);
 }
 
 int lun_check_exclusive(struct lun *lun)
@@ -376,175 +386,4 @@ void lun_report(const struct lun *lun, const char *format, ...)
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
 	call->report(call->owner, lun->map.name, text);
-}
-
-/* ---- all LUNs ---- */
-
-static bool has_missing_disk(const struct cluster_node *node)
-{
-	for (size_t i = 0; i < node->map_count; i++)
-		if (node->maps[i].is_missing)
-			return true;
-	return false;
-}
-
-/* After a boot or a restart of the daemon, the maps appear one by one. */
-static int list_maps(struct operation *operation, struct cluster_node *out)
-{
-	const struct cluster_call *call = operation->call;
-	const int64_t since_ms = cluster_now_ms();
-
-	do {
-		free(take(out->maps));
-		if (cluster_daemon_list(call->socket, NULL, operation_left_ms(operation), out,
-					operation->fault) < 0)
-			return operation->fault->code;
-	} while (call->map_count == 0 && has_missing_disk(out) &&
-		 wait_to_retry(operation, since_ms));
-	return 0;
-}
-
-static bool select_by_name(struct operation *operation, const char *name)
-{
-	for_each_lun(lun, operation) {
-		if (strcmp(lun->map.name, name) == 0) {
-			lun->is_selected = true;
-			return true;
-		}
-	}
-	return false;
-}
-
-static int select_named_map(struct operation *operation, const char *name)
-{
-	struct lun named = { .operation = operation };
-
-	if (select_by_name(operation, name))
-		return 0;
-	snprintf(named.map.name, sizeof(named.map.name), "%s", name);
-	/* The daemon resolves aliases and WWIDs. */
-	if (lun_refresh(&named) < 0 && !named.map.is_missing)
-		return operation->fault->code;
-	if (select_by_name(operation, named.map.name))
-		return 0;
-	return fault_set_cause(operation->fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "map %s not found",
-			       name);
-}
-
-static int compare_lun_ids(const void *a, const void *b)
-{
-	return strcmp(((const struct cluster_map *)a)->lun_id,
-		      ((const struct cluster_map *)b)->lun_id);
-}
-
-static int add_luns(struct operation *operation, struct cluster_node *node)
-{
-	operation->luns = calloc(node->map_count + 1, sizeof(*operation->luns));
-	if (!operation->luns)
-		return fault_set(operation->fault, -ENOMEM, "cannot list the maps: out of memory");
-	operation->lun_count = node->map_count;
-	qsort(node->maps, node->map_count, sizeof(*node->maps), compare_lun_ids);
-	for (size_t i = 0; i < node->map_count; i++) {
-		struct lun *lun = &operation->luns[i];
-		const bool is_cluster_disk = node->maps[i].state != DSM_DISK_OFF ||
-					     node->maps[i].is_missing;
-
-		lun->operation = operation;
-		lun->map = node->maps[i];
-		lun->is_selected = is_cluster_disk && operation->call->map_count == 0;
-	}
-	return 0;
-}
-
-static void node_free(struct cluster_node *node)
-{
-	free(node->maps);
-}
-
-int operation_start(struct operation *out, const struct cluster_call *call, struct fault *fault)
-{
-	cleanup(node_free) struct cluster_node node = { 0 };
-
-	*out = (struct operation){ .call = call,
-				   .fault = fault,
-				   .deadline_ms = cluster_now_ms() + call->timeout_ms };
-	if (list_maps(out, &node) < 0 || add_luns(out, &node) < 0)
-		return fault->code;
-	if (node.key == 0)
-		return fault_set_cause(fault, CAUSE_CLUSTER_NOT_SET, -EOPNOTSUPP,
-				       "this node has no reservation key, because its cluster ID or "
-				       "node ID is not set");
-	out->own_key = node.key;
-	out->must_reboot = node.must_reboot;
-	out->nodes = call->nodes ? *call->nodes : node.nodes;
-	for (size_t i = 0; i < call->map_count; i++)
-		if (select_named_map(out, call->maps[i]) < 0)
-			return fault->code;
-	return 0;
-}
-
-void operation_free(struct operation *operation)
-{
-	free(take(operation->luns));
-}
-
-int operation_check_not_fenced(struct operation *operation)
-{
-	return operation->must_reboot
-		       ? fault_set(operation->fault, -EKEYREVOKED, "%s", DSM_DISK_REBOOT_REASON)
-		       : 0;
-}
-
-int operation_check_listed(struct operation *operation)
-{
-	const uint16_t node = reservation_key_node(operation->own_key);
-
-	if (operation->nodes.count == 0 || dsm_node_list_has(&operation->nodes, node))
-		return 0;
-	return fault_set_cause(operation->fault, CAUSE_CLUSTER_NOT_SET, -EOPNOTSUPP,
-			       "this node's ID %u is not in its node list, so a fence would miss it",
-			       node);
-}
-
-static int run_step(struct lun *lun, lun_step step)
-{
-	return step(lun) < 0 ? fault_prefix(lun->operation->fault, "map %s", lun->map.name) : 0;
-}
-
-int operation_run(struct operation *operation, lun_step step)
-{
-	bool has_run = false;
-
-	for_each_lun(lun, operation) {
-		if (lun->is_selected && run_step(lun, step) < 0)
-			return operation->fault->code;
-		has_run |= lun->is_selected;
-	}
-	return has_run ? 0
-		       : fault_set(
-				 operation->fault, -ENOENT,
-				 "this node has no cluster disk; run `pathctl pr join MAP` for each "
-				 "shared LUN");
-}
-
-static bool read_other_map(struct lun *lun, int64_t end_ms)
-{
-	for (size_t i = 0; i < lun->map.session_count && cluster_now_ms() < end_ms; i++)
-		if (read_keys_on(lun, lun->map.sessions[i],
-				 (int)MIN_OF(end_ms - cluster_now_ms() + 1, PATH_TIMEOUT_MS)))
-			return true;
-	return false;
-}
-
-int operation_run_on_other_maps(struct operation *operation, lun_step step)
-{
-	const int64_t end_ms = cluster_now_ms() + OTHER_MAPS_MS;
-
-	for_each_lun(lun, operation) {
-		const bool is_other = lun->map.state == DSM_DISK_OFF && !lun->map.is_scsi2;
-
-		if (is_other && read_other_map(lun, end_ms) && run_step(lun, step) < 0)
-			return operation->fault->code;
-	}
-	return 0;
 }

@@ -78,7 +78,7 @@ static int translate(const struct cluster_call *call, lun_step step, struct faul
 		return fault->code;
 	for_each_lun(lun, &operation) {
 		lun->map.type = SCSI_PR_EXCLUSIVE_ACCESS_REGISTRANTS;
-		lun->map.wants_aptpl = false; /* a power loss ends a SCSI-2 reservation */
+		lun->map.aptpl = CLUSTER_APTPL_OFF; /* a power loss ends a SCSI-2 reservation */
 	}
 	if (operation_run(&operation, step) == 0)
 		return SCSI2_GOOD;
@@ -103,7 +103,7 @@ int scsi2_execute(const struct cluster_call *call, const uint8_t *cdb, struct fa
 		return fault_set(fault, -EINVAL,
 				 "cannot send RESERVE or RELEASE to map %s: it is a cluster disk",
 				 map.name);
-	if (!map.is_scsi2)
+	if (map.mode != CLUSTER_MODE_SCSI2)
 		return SCSI2_NOT_TRANSLATED;
 	if (cdb && cdb[1] & (cdb[0] >= RESERVE_10 ? UNSUPPORTED_BITS_10 : UNSUPPORTED_BITS_6))
 		return SCSI2_INVALID_FIELD;

@@ -269,6 +269,19 @@ static void override_flags(struct dsm_caller *caller)
 		path->recheck = true;
 }
 
+/*
+ * Each REGISTER sets the APTPL bit of the whole LUN, and another host may have changed that bit. It is
+ * read on the path of the REGISTER, because one port may respond for another LUN.
+ */
+static void read_aptpl_first(struct dsm_caller *caller)
+{
+	const struct dsm_caller_path *path = caller_path_of(caller, caller->next.path.port);
+
+	if (caller->config.keeps_aptpl && caller_is_register(&caller->next.request) &&
+	    caller->lun.aptpl_port != path->port)
+		plan(caller, DSM_CALLER_STEP_READ_APTPL, path, in(SCSI_PR_REPORT_CAPABILITIES));
+}
+
 void caller_choose_step(struct dsm_caller *caller)
 {
 	const struct dsm_caller_record *record = &caller->record;
@@ -276,12 +289,12 @@ void caller_choose_step(struct dsm_caller *caller)
 	adopt_keys(caller);
 	override_flags(caller);
 	if (plan(caller, DSM_CALLER_STEP_RESOLVE, find(caller, is_changing),
-		 test_key(record->next_key, record->next_flags)))
+		 test_key(record->next_key, record->next_flags)) ||
+	    (record->key != 0 && plan_registration(caller)) || plan_unregistration(caller)) {
+		read_aptpl_first(caller);
 		return;
-	if (record->key != 0 && plan_registration(caller))
-		return;
-	if (plan_unregistration(caller) || plan_holder(caller))
-		return;
-	if (caller->call.state == DSM_CALLER_WAITING)
+	}
+	caller->lun.aptpl_port = 0;
+	if (!plan_holder(caller) && caller->call.state == DSM_CALLER_WAITING)
 		plan_request(caller);
 }

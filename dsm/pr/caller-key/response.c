@@ -101,7 +101,7 @@ static void on_keys(struct dsm_caller *caller, const struct scsi_pr_keys *keys, 
 			       keys->generation == caller->lun.generation;
 	const uint32_t listed = scsi_pr_keys_count(keys, data, caller->record.key);
 
-	if (listed > unconfirmed && countable) {
+	if (listed > unconfirmed && countable && !caller->config.needs_witness) {
 		caller->lun.generation = keys->generation;
 		on_key_valid(caller);
 		return;
@@ -146,6 +146,22 @@ static void on_reservation(struct dsm_caller *caller)
 	}
 }
 
+/* REPORT CAPABILITIES is optional. Without it, the flags stay as they are. */
+static void on_aptpl(struct dsm_caller *caller, uint32_t port, bool good,
+		     const struct dsm_caller_event *event)
+{
+	struct dsm_caller_record *record = &caller->record;
+	struct scsi_pr_capabilities lun;
+	uint8_t bit;
+
+	caller->lun.aptpl_port = port;
+	if (!good || scsi_pr_capabilities_decode(event->data, event->data_length, &lun) < 0)
+		return;
+	bit = lun.aptpl_capable && lun.aptpl_active ? SCSI_PR_APTPL : 0;
+	record->flags = (record->flags & ~SCSI_PR_APTPL) | bit;
+	record->next_flags = (record->next_flags & ~SCSI_PR_APTPL) | bit;
+}
+
 /* Handles the response to one of pathd's own commands. Returns false if it is of no use. */
 static bool on_step(struct dsm_caller *caller, struct dsm_caller_path *path, bool good,
 		    const struct dsm_caller_event *event)
@@ -170,6 +186,9 @@ static bool on_step(struct dsm_caller *caller, struct dsm_caller_path *path, boo
 		if (good && scsi_pr_keys_decode(event->data, event->data_length, &keys) < 0)
 			return false;
 		on_keys(caller, &keys, event->data);
+		return true;
+	case DSM_CALLER_STEP_READ_APTPL:
+		on_aptpl(caller, path->port, good, event);
 		return true;
 	case DSM_CALLER_STEP_REGISTER:
 		on_registered(caller, path, good);

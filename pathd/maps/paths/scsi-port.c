@@ -108,6 +108,7 @@ struct scsi_port *scsi_port_new(struct manager *manager, const struct plane_foun
 	port->nexus.transport = port->transport;
 	port->nexus.target = port->name;
 	describe_session(found, &port->session);
+	port->nexus.initiator = port->session.initiator_name;
 	port->nexus.portal = port->session.portal;
 	port->nexus.interface = port->session.interface;
 	port->nexus.address = &port->address;

@@ -83,6 +83,11 @@ retired_luns_are_free() {
 
 # ---- what an administrator and a cluster manager do ----
 
+agent() { # NODE ACTION [OTHER-NODE]
+	local lun shared=''
+	for lun in "${disks[@]}"; do shared+=${wwids[$lun]},; done
+	on "$1" agent "$shared" "${@:2}"
+}
 power_on() { # NODE
 	if [ "$1" = a ]; then
 		start_guest a 11 long/life-node
@@ -120,14 +125,14 @@ admit() { # NODE: it has no users
 	local lun
 	await_luns "$1" "${disks[@]}" ${missed[$1]:-}
 	for lun in ${missed[$1]:-}; do must "node $1 leaves the retired LUN $lun" on "$1" pr leave "${wwids[$lun]}"; done
-	must "node $1 is unfenced" on "$1" agent on "$1"
+	must "node $1 is unfenced" agent "$1" on "$1"
 	state[$1]=member missed[$1]=
 	for lun in "${disks[@]}"; do start_user "$1" "$lun"; done
 }
 fence() { # VICTIM
 	local fencer lun tag
 	pick fencer $(nodes_in member)
-	must "node $fencer fences node $1, which is ${state[$1]}" on "$fencer" agent off "$1"
+	must "node $fencer fences node $1, which is ${state[$1]}" agent "$fencer" off "$1"
 	for lun in "${disks[@]}"; do
 		tag=${users[$1 $lun]}
 		fenced[$lun $tag]=$(number_on_disk "$lun" "$tag")
@@ -136,7 +141,7 @@ fence() { # VICTIM
 must_reboot() { ! on "$1" watchdog; } # NODE
 # An impatient administrator first tries it without a reboot. The checks judge the effect.
 readmit() { # NODE
-	on "$1" agent on "$1" >&2 && sleep 2
+	agent "$1" on "$1" >&2 && sleep 2
 	must "the watchdog script fails on node $1" must_reboot "$1"
 	if ((RANDOM % 2)); then
 		must "node $1 stops its users" on "$1" stop_writers
@@ -237,8 +242,6 @@ event_add() {
 		start_user "$node" "$lun"
 	done
 	for node in $(nodes_in member); do must "node $node joins LUN $lun" on "$node" pr join "${wwids[$lun]}"; done
-	[ "$(nodes_in member | wc -l)" = 3 ] ||
-		must "node $node reserves LUN $lun without the absent nodes" on "$node" pr unfence "${wwids[$lun]}"
 	must "LUN $lun is reserved" on array is_reserved "$lun"
 }
 # The last leave ends the protection, so the fenced nodes are powered off first.
@@ -278,7 +281,7 @@ for ((count = 1; count <= events; count++)); do
 	must "no retired LUN has a key" retired_luns_are_free
 	for node in $(nodes_in member); do
 		must "the watchdog script spares node $node" on "$node" watchdog
-		must "monitor passes on node $node" on "$node" agent monitor
+		must "monitor passes on node $node" agent "$node" monitor
 	done
 done
 finish

@@ -3,6 +3,7 @@
 # Tests a Pacemaker cluster with a file system on a shared LUN. The node that has mounted it loses power,
 # and the other node mounts it after fence_pathd has fenced the first. The cluster then recovers without
 # an administrator from the fence of a running node, and from a restart of the array without APTPL.
+# LUNs are added and removed as in docs/howto/cluster.md, which must not stop the file system.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 cluster_limit=1200
@@ -27,12 +28,14 @@ held_by "the target reports the registrations of both nodes" a:2 b:2
 check "the wait for node b ends" wait_until 10 eval '[ "$(awaiting_b)" = 0 ]'
 check "a file system is created on the map" on a mkfs.ext4 -q /dev/mapper/data
 
+old_luns=$(on target lio_wwid one),$(on target lio_wwid two) last=$(on target lio_wwid three)
 configure() {
 	on a cibadmin --modify --allow-create --scope resources --xml-text '<resources>
 		<primitive id="storage" class="stonith" type="fence_pathd">
 			<instance_attributes id="storage-p">
 				<nvpair id="storage-p1" name="pcmk_host_list" value="a b"/>
 				<nvpair id="storage-p2" name="pcmk_reboot_action" value="off"/>
+				<nvpair id="storage-p3" name="luns" value="'"$old_luns,$last"'"/>
 			</instance_attributes>
 			<meta_attributes id="storage-m"><nvpair id="storage-m1" name="provides" value="unfencing"/></meta_attributes>
 		</primitive>
@@ -51,10 +54,38 @@ check "Pacemaker runs" on a wait_until 60 cibadmin --query
 check "both nodes are online" on a wait_until 60 eval 'crm_mon -1 | grep -E "Online:.* a b "'
 check "the fence device and file system resources are configured" configure || exit
 check "node a mounts the file system" on a wait_until 60 mountpoint /srv || exit
+
+# ---- changes of luns= ----
+
+set_managed() { on "$1" crm_resource --resource data --meta --set-parameter is-managed --parameter-value "$2"; } # NODE true|false
+# A stop of the resource would kill the process that is in /srv.
+change_luns() { # CASE NODE WWIDS [LEAVING-NODE…]: NODE has mounted the file system
+	local node user
+	user=$(on "$2" eval 'spawn user.log env -C /srv sleep 600; echo $spawned')
+	check "$1: the service is unmanaged" set_managed "$2" false
+	for node in "${@:4}"; do check "$1: node $node leaves the LUN" on "$node" pr leave "$last"; done
+	check "$1: luns= is changed" on "$2" crm_resource --resource storage --set-parameter luns --parameter-value "$3"
+	check "$1: the cluster settles" on "$2" crm_resource --wait --timeout 90s
+	check "$1: pr verify succeeds" on "$2" pr verify
+	check "$1: the service is managed again" set_managed "$2" true
+	check "$1: the cluster settles again" on "$2" crm_resource --wait --timeout 90s
+	check "$1: the service has not stopped" on "$2" kill "$user"
+	check "$1: the fence device runs" on "$2" eval 'crm_resource --locate -r storage | grep "is running"'
+}
+has_no_last_lun() { equals "$1: the LUN has no key" "$(on target holders)" "a:2 b:2,a:2 b:2,No SPC-3 Reservation holder"; } # CASE
+change_luns remove a "$old_luns" a b
+has_no_last_lun remove
+change_luns add a "$old_luns,$last"
+held_by "add: both nodes have joined the LUN" a:2 b:2
+change_luns "remove again" a "$old_luns" a b
+has_no_last_lun "remove again"
+
 for name in a b; do on $name save_configuration; done
 check "node a writes and syncs a file" on a eval 'echo "from a" >/srv/file && sync /srv/file'
 kill_guest a
 check "node b mounts the file system after node a loses power" on b wait_until 60 mountpoint /srv
+change_luns "add without node a" b "$old_luns,$last"
+on b save_configuration
 held_by "node a is no longer registered" b:2
 check "node b reads the file that node a wrote" on b grep "from a" /srv/file ||
 	! on b mountpoint -q /srv || fatal "wrong data: the synced file is missing or differs"
@@ -91,6 +122,7 @@ has_recovered() { # CASE
 }
 boot a
 has_recovered "power loss"
+on a save_configuration
 
 check "fence: Pacemaker fences the running node a" on b stonith_admin --fence a
 check "fence: node b mounts the file system" on b wait_until 60 mountpoint /srv

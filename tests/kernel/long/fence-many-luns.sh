@@ -25,7 +25,7 @@ network 2
 disks=()
 for k in $(seq -f %03g $lun_count); do # LIO derives the WWID from these digits
 	lio_disk "disk$k" 1
-	disks+=("disk$k")
+	disks+=("disk$k") shared+=$(lio_wwid "disk$k"),
 done
 lio_target "$iqn" 2 "${disks[@]}"
 start_node b 2 'check-interval = 1min'

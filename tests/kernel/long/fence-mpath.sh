@@ -88,7 +88,7 @@ check "node b still writes without a key" engine_write
 end_node b
 settings=$(cluster_conf 2) start_node b 2
 join_disk one b
-check "fence_pathd fences node b" "$scenario_build/tools/fence_pathd" --action=off --plug=b
+check "fence_pathd fences node b" "$scenario_build/tools/fence_pathd" --action=off --plug=b --luns="$shared"
 fatal_on_success refused "node b cannot write after that fence" "failed" 1 engine_write
 check "node a writes with its new key" write 50
 end_node b

@@ -19,7 +19,7 @@ join_disk one a b
 
 cp "$scenario_build/tools/fence_pathd" /usr/sbin/
 printf '%s\n' "1 localhost" "2 b" >"$work/cluster-nodes" # Pacemaker's node name without a cluster
-parameters=(--option "nodes=$work/cluster-nodes" --option "socket=$pathd_run/pathd.sock")
+parameters=(--option "nodes=$work/cluster-nodes" --option "socket=$pathd_run/pathd.sock" --option "luns=$shared")
 mkdir -p /dev/shm
 mount -t tmpfs shm /dev/shm # for IPC with its clients
 spawn fenced.log /usr/lib/pacemaker/pacemaker-fenced --stand-alone --logfile "$work/pacemaker.log"

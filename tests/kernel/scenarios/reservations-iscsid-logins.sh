@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # iscsid owns the sessions of node a, and there is no cluster manager. Each of its logins is a new I_T nexus, which
-# gets the key unless the node was fenced. The second cluster disk has its own target.
+# gets the key unless the node was fenced or has rebooted. The second cluster disk has its own target.
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
@@ -40,11 +40,14 @@ exits "it need not reboot" 0 pr verify --quick
 settle
 reboot_node a
 iscsid_log_in "$iqn-first"
+check "node a needs an unfence after a reboot" wait_until 6 has_states unregistered
+check "it is unfenced on the first LUN" pr unfence "$(lio_wwid a1)"
 check "node a writes to the first LUN after a reboot" wait_until 6 write_to a1
 refused "monitor names the missing disk" "is missing" 1 agent monitor
 refused "the fence fails" "is missing" 1 agent off b
 equals "it has removed no key" "$(nodes_with_keys a1), $(nodes_with_keys)" "1 2, 1 2"
 iscsid_log_in "$iqn"
+check "the unfence succeeds after the login" agent on a
 check "the fence succeeds after the login" agent off b
 equals "node b has no key" "$(nodes_with_keys a1), $(nodes_with_keys)" "1, 1"
 cannot_write "node b cannot write" b one

@@ -51,7 +51,8 @@ exec {user}<&-
 second=/dev/$(disks_of 2)
 check "another key is registered on one path" wait_until 1 sg_persist --out --register --param-sark=aabbccccbbaa0063 "$second"
 settle
-exits "pr join succeeds" 0 pr join "$map"
+refused "pr join is refused" "node 99 has this host's initiator name" 6 pr join "$map"
+exits "pr join --force succeeds" 0 pr join "$map" --force
 check "this node's key replaces the other key" wait_until 6 eval 'has_registrations a 2 && [ "$(nodes_with_keys)" = "1 2" ]'
 check "100 writes succeed" write 100
 

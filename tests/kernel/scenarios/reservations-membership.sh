@@ -24,12 +24,13 @@ check "monitor succeeds" agent monitor
 # ---- only node b has joined a LUN ----
 
 join_disk d2 b
+shared=$(lio_wwid d1),
 refused "the fence of node b fails, and names the remedy" "pr join" 1 agent off b
 equals "it has removed no key" "$(nodes_with_keys d1), $(nodes_with_keys d2)" "1 2 3, 2"
 check "node b leaves the common LUN" on b pr leave "$(lio_wwid d1)"
 refused "the status of node b is not OFF while it has a key on the other LUN" "node 2 has a key.*pr join" 1 agent status b
 join_disk d1 b
-for node in a b; do refused "monitor fails on node $node" "pr join" 1 at $node agent monitor; done
+for node in a b; do refused "pr verify fails on node $node" "pr join" 5 at $node pr verify; done
 join_disk d2 a c
 for node in a b; do check "monitor succeeds again on node $node" at $node agent monitor; done
 
@@ -56,15 +57,16 @@ cannot_write "node b cannot write" b d1
 reboot_node b
 check "node b is unfenced after a reboot" on b agent on b
 
-# ---- node c is removed, and its keys remain ----
+# ---- node c is removed ----
 
 power_off c
+refused "node c stays listed while it has keys" "pr fence 3" 1 ctl node set --nodes 1=a,2=b
+check "node c is fenced" pr fence c
 for node in a b; do check "node $node removes node c from its list" at $node ctl node set --nodes 1=a,2=b; done
 power_off b
 check "the dead node b is fenced" agent off b
-check "monitor ignores the keys of the removed node" agent monitor
+check "monitor succeeds without both nodes" agent monitor
 check "a second fence of node b succeeds" agent off b
-check "the status reports those keys" wait_until 3 has_problem foreign-key-registered "node 3"
 boot_node b
 check "node b is unfenced again" on b agent on b
 

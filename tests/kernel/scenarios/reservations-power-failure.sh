@@ -2,12 +2,17 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # LIO restarts. By default it loses all keys, and the node that returns fences the one that stays off.
 # With explicit ACLs and `aptpl = yes`, it preserves the keys and a fence.
+# With the argument "rebranded", LIO has the IDs of another vendor, and only the default is tested.
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 traffic_iops=10
 
-acls=()
+variant=${1:-} acls=()
+if [ "$variant" = rebranded ]; then
+	eval "original_$(declare -f lio_wwid)"
+	lio_wwid() { original_lio_wwid "$1" | sed s/^36001405/3600a0b1/; }
+fi
 add_acl() { # NODE
 	local k lun acl
 	for k in 1 2; do
@@ -24,6 +29,10 @@ array_start() {
 	for k in 1 2; do fault refuse on $k; done
 	for disk in a1 one; do
 		lio_disk "$disk" 64
+		if [ "$variant" = rebranded ]; then
+			echo EXAMPLE >"$lio/core/fileio_0/$disk/wwn/vendor_id"
+			echo 0x00a0b1 >"$lio/core/fileio_0/$disk/wwn/company_id"
+		fi
 		[ -f "/etc/target/pr/aptpl_serial-$disk" ] || continue
 		while read -r line; do
 			case $line in
@@ -90,20 +99,21 @@ boot_node b
 b_stays_out "no ACLs"
 check "node b is unfenced" on b agent on b
 check "node b writes" on b wait_until 3 write_to one
+[ -z "$variant" ] || { end_node b; exit; }
 
-# ---- with ACLs; the setting reaches disks that are already joined, and survives a reconnect ----
+# ---- with ACLs; the setting of one node reaches joined disks, and survives a reconnect of each node ----
 
 power_failure a b
 for node in a b; do
 	boot_node $node
 	check "ACLs: node $node is unfenced" at $node agent on $node
 done
+echo "aptpl = yes" >>"$work/pathd.conf"
+check "ACLs: node a sets aptpl" ctl reload
 for node in a b; do
-	at $node eval 'echo "aptpl = yes" >>"$work/pathd.conf"'
-	check "ACLs: node $node sets aptpl" at $node ctl reload
+	at $node eval 'ctl session drop "$(ctl session list --json | jq -r ".sessions[0].id")"' >&2
+	nap 3
 done
-ctl session drop "$(ctl session list --json | jq -r '.sessions[0].id')" >&2
-nap 3
 check "ACLs: node a has both paths" wait_until 6 find_map_of one 2
 equals "ACLs: APTPL is active" "$(sort -u "$lio"/core/fileio_0/*/pr/res_aptpl_active)" "APTPL Bit Status: Activated"
 

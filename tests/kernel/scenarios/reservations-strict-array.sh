@@ -45,8 +45,8 @@ check "the array starts" wait_until 6 test -S "$work/array.sock" || exit
 start_a '[session]' 'path-timeout = 20s'
 attach
 check "a map with two paths is created" wait_map 2 6 || exit
-wwid=$(map_field "$map" wwid)
-start_node b 2
+wwid=$(map_field "$map" wwid) shared=$wwid
+start_node b 2 'aptpl = yes'
 on b attach --portal 10.0.1.2
 check "both nodes join" eval 'pr join "$wwid" && wait_until 3 on b pr join "$wwid"' || exit
 check "node a is fenced" on b agent off a

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # On tgt, each login is a new I_T nexus, and the registrations of earlier logins remain. A member keeps its access
-# without any command, and a fence or a leave removes all its registrations.
+# until it reboots, and a fence or a leave removes all its registrations.
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
@@ -26,7 +26,7 @@ start_tgtd && tgt_target 1 "$iqn" && tgt_lun 1 1 /tmp/one.img one && tgt_open 1 
 start_a
 for k in 1 2; do ctl login "$iqn" --no-discovery --persistent --portal "10.0.$k.2" >&2; done
 check "a map with two paths is created" wait_map 2 6 || exit
-wwid=$(map_field "$map" wwid)
+wwid=$(map_field "$map" wwid) shared=$wwid
 start_node b 2
 on b ctl login "$iqn" --no-discovery --portal 10.0.3.2 >&2
 check "both nodes join" eval 'wait_until 3 on b pr join "$wwid" && pr join "$wwid"' || exit
@@ -43,6 +43,7 @@ check "I/O completes after the restart" io_completes
 stop_traffic "no I/O error"
 settle
 reboot_node a
+check "node a is unfenced after a reboot" agent on a
 check "both paths return after a reboot" wait_map 2 6
 check "writes succeed after the reboot" write 20
 

@@ -120,17 +120,35 @@ static void arrays_are_detected_by_vendor_and_product(void **state)
 	assert_null(QUIRKS("IBM", "2145")->name);
 }
 
+static bool inherits_keys(struct dsm_product product, uint16_t group)
+{
+	const struct dsm_lun lun = { .product = product,
+				     .port = { .has_group = true, .group_id = group } };
+
+	return dsm_has_quirk(dsm_lun_quirks(&lun)->flags, DSM_QUIRK_INHERITS_KEYS);
+}
+
+static void ctl_confuses_keys_only_with_two_controllers(void **state)
+{
+	assert_false(inherits_keys((struct dsm_product){ .vendor = "FREEBSD" }, 1));
+	assert_true(inherits_keys((struct dsm_product){ .vendor = "FREEBSD" }, 2));
+	assert_true(inherits_keys((struct dsm_product){ .vendor = "TrueNAS" }, 3));
+	assert_false(inherits_keys((struct dsm_product){ .vendor = "TrueNAS" }, 101));
+	assert_false(inherits_keys((struct dsm_product){ .vendor = "NETAPP" }, 2));
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 3] = {
+		cmocka_unit_test(ctl_confuses_keys_only_with_two_controllers),
 		cmocka_unit_test(management_luns_are_detected_by_product),
 		cmocka_unit_test(arrays_are_detected_by_vendor_and_product),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		tests[i + 2].name = rows[i].name;
-		tests[i + 2].test_func = check_row;
-		tests[i + 2].initial_state = (void *)&rows[i];
+		tests[i + 3].name = rows[i].name;
+		tests[i + 3].test_func = check_row;
+		tests[i + 3].initial_state = (void *)&rows[i];
 	}
 	return cmocka_run_group_tests_name("dsm quirks", tests, NULL, NULL);
 }

@@ -106,6 +106,7 @@ char *fake_pathd_stop(struct fake_pathd *daemon)
 		close(daemon->unanswered_fd);
 	fclose(daemon->log);
 	unlink(daemon->path);
+	unlink(strcat(daemon->path, ".lock"));
 	rmdir(daemon->directory);
 	calls = daemon->calls;
 	free(daemon);

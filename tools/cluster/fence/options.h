@@ -10,16 +10,20 @@
 
 #include "base/fault.h"
 
+#define FENCE_LUNS_MAX 1024 /* our limit */
+
 struct fence_options {
 	char action[16];
-	char plug[256];  /* name or ID of the node; "" if not given */
-	char luns[4096]; /* comma-separated maps; "" for all that use reservations */
-	char nodes[256]; /* path of the file with node names */
+	char plug[256];                 /* name or ID of the node; "" if not given */
+	char luns[64 * FENCE_LUNS_MAX]; /* the storage of ->wwids */
+	char nodes[256];                /* path of the file with node names */
 	char socket[108];
 	char delay[16];
 	char timeout[16];
 	unsigned int delay_s;
 	unsigned int timeout_s;
+	const char *wwids[FENCE_LUNS_MAX]; /* of the shared LUNs */
+	size_t wwid_count;
 };
 
 /**

@@ -208,10 +208,11 @@ static void conclude_fenced(struct target_check *check, struct node *survivor, c
 static void test_fence(struct target_check *check, struct node *survivor, struct node *victim,
 		       const char *names)
 {
+	const bool shares_name = number_of(check->entry, "initiator_names") == 1;
 	struct json_object *path;
 
 	if (!join(victim, VICTIM_ID, false) || !node_reconnect_all_paths(victim) ||
-	    !join(survivor, SURVIVOR_ID, false)) {
+	    !join(survivor, SURVIVOR_ID, shares_name)) {
 		conclude_failed(check, "no-join", "join and write");
 		return;
 	}

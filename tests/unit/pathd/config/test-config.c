@@ -291,7 +291,7 @@ static void empty_file_gives_reservation_defaults(void **state)
 	assert_true(reservation->cluster_id == 0 && reservation->node_id == 0);
 	assert_int_equal(reservation->ids_from, CONFIG_IDS_STATIC);
 	assert_int_equal(reservation->type, SCSI_PR_TYPE_NONE);
-	assert_false(reservation->aptpl);
+	assert_int_equal(reservation->aptpl, CONFIG_APTPL_AUTO);
 	assert_int_equal(reservation->check_interval_ms, 4000);
 	assert_int_equal(config->map.reservation, CONFIG_RESERVATION_AUTO);
 }
@@ -616,7 +616,7 @@ static void reload_keeps_start_only_options(void **state)
 	assert_string_equal(config_keep_fixed(old, new), "claim.transports");
 	assert_int_equal(new->claim.transports, CONFIG_TRANSPORTS_ISCSI);
 	assert_int_equal(new->session.timers.path_timeout_ms, 100); /* live options do change */
-	assert_true(new->reservation.aptpl);
+	assert_int_equal(new->reservation.aptpl, CONFIG_APTPL_YES);
 }
 
 static void write_file(const char *path, const char *text)

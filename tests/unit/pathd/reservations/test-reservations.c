@@ -398,6 +398,19 @@ static void member_gets_access_after_a_reboot(void **state)
 	assert_false(reserve->unconfirmed);
 }
 
+/* The listed key could be that of a host that has replaced this one. */
+static void rebooted_member_without_a_registered_path_needs_an_unfence(void **state)
+{
+	reserve->luns[0].quirks = SIM_TGT;
+	fixture->config->map.quirks |= 1U << DSM_QUIRK_KEY_PER_LOGIN;
+	log_in_and_join();
+	reboot(fixture);
+	assert_fails_io(0, "unregistered");
+	assert_int_equal(registrations(0, OWN_KEY), 4);
+	assert_int_equal(register_key(0, OWN_KEY), SCSI_GOOD);
+	RUN_UNTIL(paths_of(0) == 4);
+}
+
 static void leave_requires_no_reboot(void **state)
 {
 	log_in_and_join();
@@ -508,46 +521,51 @@ static void other_programs_can_only_read_the_keys(void **state)
 
 /* ---- APTPL ---- */
 
-/* The join has set the other value, as an earlier release or configuration may have. */
-static void assert_aptpl_after_reconnect(bool expected)
+/* Another node has set the LUN's bit to @before since the join, which had the other value. */
+static bool aptpl_after_reconnect(enum config_aptpl setting, bool before)
 {
 	const bool is_capable = !(reserve->luns[0].quirks & SIM_NO_OPTIONS);
 
+	fixture->config->reservation.aptpl = setting;
 	log_in();
 	assert_int_equal(send_out(0, true, SCSI_PR_REGISTER_AND_IGNORE,
 				  &(struct scsi_pr_parameters){ .service_key = OWN_KEY,
-								.aptpl = is_capable && !expected }),
+								.aptpl = is_capable && !before }),
 			 SCSI_GOOD);
 	assert_int_equal(set_joined(0, true), 0);
 	run_ms(200);
+	reserve->luns[0].aptpl = before;
 	reconnect_first_session();
 	assert_int_equal(paths_of(0), 4);
-	assert_int_equal(reserve->luns[0].aptpl, expected);
+	run_ms(10000);
+	assert_string_equal(field_of(0, "/0/aptpl"), reserve->luns[0].aptpl ? "true" : "false");
+	return reserve->luns[0].aptpl;
 }
 
-static void capable_lun_gets_aptpl(void **state)
+static void aptpl_stays_on_by_default(void **state)
 {
-	assert_aptpl_after_reconnect(true);
+	assert_true(aptpl_after_reconnect(CONFIG_APTPL_AUTO, true));
+}
+
+static void aptpl_stays_off_by_default(void **state)
+{
+	assert_false(aptpl_after_reconnect(CONFIG_APTPL_AUTO, false));
+}
+
+static void aptpl_can_be_switched_on(void **state)
+{
+	assert_true(aptpl_after_reconnect(CONFIG_APTPL_YES, false));
+}
+
+static void aptpl_can_be_switched_off(void **state)
+{
+	assert_false(aptpl_after_reconnect(CONFIG_APTPL_NO, true));
 }
 
 static void incapable_lun_gets_no_aptpl(void **state)
 {
 	reserve->luns[0].quirks = SIM_NO_OPTIONS;
-	fixture->config->reservation.aptpl = true;
-	assert_aptpl_after_reconnect(false);
-}
-
-static void lio_gets_no_aptpl_by_default(void **state)
-{
-	fixture->luns[0].vendor = "LIO-ORG ";
-	assert_aptpl_after_reconnect(false);
-}
-
-static void lio_gets_aptpl_if_it_is_configured(void **state)
-{
-	fixture->luns[0].vendor = "LIO-ORG ";
-	fixture->config->reservation.aptpl = true;
-	assert_aptpl_after_reconnect(true);
+	assert_false(aptpl_after_reconnect(CONFIG_APTPL_YES, false));
 }
 
 /* ---- the state database ---- */
@@ -694,10 +712,11 @@ static void configured_id_applies_only_after_a_leave(void **state)
 }
 
 static _Atomic uint16_t corosync_node; /* read in a thread; 0: no response */
+static _Atomic uint64_t corosync_cluster = FIXTURE_CLUSTER;
 
 static int query_corosync(uint64_t *cluster_id, uint16_t *node, struct fault *fault)
 {
-	*cluster_id = FIXTURE_CLUSTER;
+	*cluster_id = corosync_cluster;
 	*node = corosync_node;
 	return corosync_node ? 0 : fault_set(fault, -EAGAIN, "corosync does not respond");
 }
@@ -725,6 +744,33 @@ static void ids_follow_corosync_until_a_join(void **state)
 	restart_with_corosync(4);
 	RUN_UNTIL(paths_of(0) == 4);
 	assert_int_equal(node_id(), 1);
+}
+
+static void fenced_node_keeps_its_cluster_id_if_corosync_gets_a_uuid(void **state)
+{
+	struct manager_node_ids ids;
+
+	fixture->config->reservation.ids_from = CONFIG_IDS_COROSYNC;
+	restart_with_corosync(1);
+	log_in_and_join();
+	corosync_cluster = 0x112233445566;
+	peer_fences_this_node(0);
+	assert_fails_io(0, "fenced");
+	reboot(fixture);
+	run_ms(1000);
+	corosync_cluster = FIXTURE_CLUSTER;
+	manager_node_ids(fixture->manager, &ids);
+	assert_int_equal(ids.cluster_id, FIXTURE_CLUSTER);
+}
+
+static void node_list_cannot_drop_a_node_with_a_key(void **state)
+{
+	assert_int_equal(set_ids((struct manager_ids_change){ .nodes = "1=a,2=b,3=c" }), 0);
+	log_in_and_join();
+	fixture_peer(reserve, 0, PEER_KEY);
+	run_ms(200);
+	assert_int_equal(set_ids((struct manager_ids_change){ .nodes = "1=a,3=c" }), -EBUSY);
+	assert_int_equal(set_ids((struct manager_ids_change){ .nodes = "1=a,2=b" }), 0);
 }
 
 static void command_selects_corosync_only_if_it_responds(void **state)
@@ -977,6 +1023,7 @@ int main(void)
 		ENGINE(empty_substitute_lun_is_no_fence),
 		ENGINE(idle_path_gets_a_dropped_registration_again),
 		ENGINE(member_gets_access_after_a_reboot),
+		ENGINE(rebooted_member_without_a_registered_path_needs_an_unfence),
 		ENGINE(leave_requires_no_reboot),
 		ENGINE(loss_of_one_key_blocks_all_cluster_disks),
 		ENGINE(fence_lasts_until_a_reboot_and_an_unfence),
@@ -984,10 +1031,11 @@ int main(void)
 		ENGINE(fence_during_a_reboot_requires_no_other),
 		ENGINE(override_registers_nothing_and_applies_once),
 		ENGINE(other_programs_can_only_read_the_keys),
-		ENGINE(capable_lun_gets_aptpl),
+		ENGINE(aptpl_stays_on_by_default),
+		ENGINE(aptpl_stays_off_by_default),
+		ENGINE(aptpl_can_be_switched_on),
+		ENGINE(aptpl_can_be_switched_off),
 		ENGINE(incapable_lun_gets_no_aptpl),
-		ENGINE(lio_gets_no_aptpl_by_default),
-		ENGINE(lio_gets_aptpl_if_it_is_configured),
 		ENGINE(preempt_of_the_own_key_is_not_logged_as_a_fence),
 		ENGINE(member_recovers_and_fences_while_the_database_hangs),
 		ENGINE(member_recovers_and_fences_while_the_database_is_full),
@@ -997,6 +1045,8 @@ int main(void)
 		ENGINE(command_changes_the_ids_only_without_a_cluster_disk),
 		ENGINE(configured_id_applies_only_after_a_leave),
 		ENGINE(ids_follow_corosync_until_a_join),
+		ENGINE(fenced_node_keeps_its_cluster_id_if_corosync_gets_a_uuid),
+		ENGINE(node_list_cannot_drop_a_node_with_a_key),
 		ENGINE(command_selects_corosync_only_if_it_responds),
 		ENGINE(keys_are_described_with_their_owners),
 		ENGINE(missing_reservation_is_a_problem),

@@ -35,7 +35,10 @@ static int32_t *timer_of(const struct call *call)
 static int run_sequence(struct call *call)
 {
 	const char *const name = call->map ? call->map->name : NULL;
-	const struct cluster_call arguments = {
+	static const char *const wwids[LUNS] = { "a", "b", "c" };
+	const char *shared[LUNS];
+	struct cluster_call arguments = {
+		.shared = shared,
 		.timeout_ms = TIMEOUT_MS,
 		.wait_ms = WAIT_MS,
 		.maps = &name,
@@ -44,6 +47,9 @@ static int run_sequence(struct call *call)
 		.without_reboot = call->origin.without_reboot,
 	};
 
+	for (int i = 0; i < LUNS; i++)
+		if (call->shared & 1U << i)
+			shared[arguments.shared_count++] = wwids[i];
 	if (call->origin.kind == CALL_JOIN)
 		return cluster_join(&arguments, &call->fault);
 	if (call->origin.kind == CALL_LEAVE)
@@ -51,7 +57,7 @@ static int run_sequence(struct call *call)
 	if (call->origin.kind == CALL_UNFENCE)
 		return cluster_unfence(&arguments, &call->fault);
 	if (call->origin.kind == CALL_FENCE)
-		return cluster_fence(&arguments, call->victim->id, &call->fault);
+		return cluster_fence(&arguments, call->victim_id, &call->fault);
 	return cluster_check(&arguments, &call->fault);
 }
 
@@ -79,28 +85,17 @@ static void create_context(size_t index)
 	makecontext(context, run_process, 0);
 }
 
-/* A leave during a join of the same node is a loss of the key, and so requires a reboot. */
-static bool limit_overlaps_leave(const struct call *wanted)
-{
-	for_each_call(call)
-		if (call->origin.kind != CALL_NONE && call->node == wanted->node &&
-		    (call->origin.kind == CALL_LEAVE || wanted->origin.kind == CALL_LEAVE))
-			return true;
-	return false;
-}
-
 struct call *call_start(const struct call *wanted)
 {
-	if (limit_overlaps_leave(wanted))
-		return NULL;
 	for_each_call(call) {
 		if (call->origin.kind != CALL_NONE)
 			continue;
 		*call = *wanted;
 		call->origin.start_step = ++world.step;
-		TRACE("node %u, call %u: %s %s%.0d%s", call->node->id, call->origin.start_step,
-		      kind_names[call->origin.kind], call->map ? call->map->name : "",
-		      call->victim ? call->victim->id : 0, call->force ? " --force" : "");
+		TRACE("node %u, call %u: %s %s%.0d%s, luns %#x", call->node->id,
+		      call->origin.start_step, kind_names[call->origin.kind],
+		      call->map ? call->map->name : "", call->victim_id,
+		      call->force ? " --force" : "", call->shared);
 		create_context((size_t)(call - world.calls));
 		*timer_of(call) = world.now_ms;
 		oracle_on_call_start(call);
@@ -186,10 +181,11 @@ static void describe_map(const struct map *map, struct cluster_map *out)
 	out->wwid[0] = out->lun_id[0] = map->name[1];
 	out->state = state_of(map);
 	out->was_joined = map->is_joined;
-	out->may_join = true;
+	out->mode = map->is_declared ? CLUSTER_MODE_YES : CLUSTER_MODE_AUTO;
+	strcpy(out->initiator, initiator_of(map->node));
 	out->key = map->storing.key;
 	out->type = is_tgt(map->array) ? SCSI_PR_WRITE_EXCLUSIVE_REGISTRANTS : SCSI_PR_TYPE_NONE;
-	out->wants_aptpl = !is_lio(map->array);
+	out->aptpl = forces_aptpl(map) ? CLUSTER_APTPL_ON : CLUSTER_APTPL_KEEP;
 	out->checks_at_execution = is_lio(map->array);
 	for (uint32_t i = 0; i < PATHS; i++)
 		if (map->paths[i].login != 0)
@@ -207,8 +203,10 @@ int cluster_daemon_list(const char *socket, const char *name, int timeout_ms,
 		return fail(fault, -ENOENT);
 	*out = (struct cluster_node){ node->key, node->must_reboot,
 				      .maps = calloc(name ? 1 : LUNS, sizeof(*out->maps)) };
-	for_each_node(listed)
-		dsm_node_list_add(&out->nodes, listed->id);
+	out->host_id = node->list[node->id - 1];
+	for (size_t i = 0; i < NODES; i++)
+		if (node->list[i] != 0)
+			dsm_node_list_add(&out->nodes, node->list[i]);
 	for (size_t i = 0; i < LUNS; i++) {
 		const struct map *map = &node->maps[node->order[i]];
 
@@ -308,6 +306,8 @@ int cluster_daemon_set_joined(const char *socket, const char *name, bool joined,
 		return fail(fault, -EOPNOTSUPP);
 	if (joined && map->storing.key != map->node->key)
 		return fail(fault, -ENOKEY);
+	if (!joined)
+		oracle_on_leave_request(current, map);
 	cluster_sleep(latency_ms());
 	if (!current->error || choose(2))
 		map_set_joined(map, joined);
@@ -333,4 +333,19 @@ int cluster_daemon_waive_reboot(const char *socket, int timeout_ms, struct fault
 		return fail(fault, current->error);
 	node_waive_reboot(current->node);
 	return 0;
+}
+
+int cluster_daemon_lock(const char *socket, struct fault *fault)
+{
+	if (current->error)
+		return fail(fault, current->error);
+	if (current->node->has_lock)
+		return fail(fault, -EBUSY);
+	current->node->has_lock = true;
+	return 0;
+}
+
+void cluster_daemon_unlock(int lock)
+{
+	current->node->has_lock = false;
 }

@@ -33,8 +33,8 @@ int32_t latency_ms(void)
 static void trace_command(struct map *map, const struct packet *packet,
 			  const struct sim_response *response)
 {
-	static const char *const reads[] = { "READ KEYS", "READ RESERVATION",
-					     "REPORT CAPABILITIES" };
+	static const char *const reads[] = { "READ KEYS", "READ RESERVATION", "REPORT CAPABILITIES",
+					     "READ FULL STATUS" };
 	static const char *const changes[] = {
 		"REGISTER",           "RESERVE", "RELEASE", "CLEAR", "PREEMPT", "PREEMPT AND ABORT",
 		"REGISTER AND IGNORE"
@@ -49,9 +49,7 @@ static void trace_command(struct map *map, const struct packet *packet,
 			 get_be16(command->data_out + 14));
 	else
 		snprintf(text, sizeof(text), "%s",
-			 packet->is_reset                                ? "LOGICAL UNIT RESET"
-			 : command->cdb[0] == SCSI_PERSISTENT_RESERVE_IN ? reads[command->cdb[1]]
-									 : "SYNCHRONIZE CACHE");
+			 packet->is_reset ? "LOGICAL UNIT RESET" : reads[command->cdb[1]]);
 	if (response->status == SCSI_RESERVATION_CONFLICT)
 		strcpy(result, "conflict");
 	else if (response->status != SCSI_GOOD)
@@ -60,12 +58,6 @@ static void trace_command(struct map *map, const struct packet *packet,
 		keys[i] = (char)('0' + (sim->registrations[i].key & 0xf));
 	TRACE("%s path %u, call %u: %s: %s [keys %s, type %d]", map->name, command->path_id,
 	      packet->origin.start_step, text, result, keys, sim->type);
-}
-
-static void finish_writes(struct sim_lun *sim)
-{
-	for (size_t i = 0; i < sim->nexus_count; i++)
-		sim->nexuses[i].accepted_writes = 0;
 }
 
 bool map_execute(struct map *map, const struct packet *packet, uint8_t *data,
@@ -82,8 +74,8 @@ bool map_execute(struct map *map, const struct packet *packet, uint8_t *data,
 		return false;
 	if (is_tracing)
 		trace_command(map, packet, response);
-	if (response->status == SCSI_GOOD && sent->cdb[0] == SCSI_SYNCHRONIZE_CACHE_10)
-		finish_writes(sim);
+	if (packet->is_reset)
+		oracle_on_reset(map, packet);
 	if (response->status == SCSI_GOOD && sent->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT)
 		oracle_on_change(map, packet);
 	return true;
@@ -205,11 +197,17 @@ static void start_request(struct map *map)
 static void feed(struct map *map, struct dsm_caller_event event)
 {
 	struct dsm_caller *caller = &map->caller;
-	const bool uses_aptpl = map->disk.capabilities.aptpl_capable && !is_lio(map->array);
+	const bool is_disk = is_cluster_disk(map);
 	uint32_t todo;
 
-	caller->config.overrides_flags = map->disk.has_capabilities;
-	caller->config.flags = uses_aptpl ? SCSI_PR_APTPL : 0;
+	caller->config = (struct dsm_caller_config){
+		.flags = forces_aptpl(map) && map->disk.capabilities.aptpl_capable ? SCSI_PR_APTPL
+										   : 0,
+		.overrides_flags = forces_aptpl(map) && map->disk.has_capabilities,
+		.keeps_aptpl = !forces_aptpl(map) &&
+			       (is_disk || map->storing.key == map->node->key),
+		.needs_witness = is_disk && !map->had_key,
+	};
 	event.now_ms = (uint64_t)world.now_ms;
 	todo = dsm_caller_handle(caller, &event);
 	if (todo & DSM_CALLER_DO_LOST) {
@@ -249,7 +247,7 @@ static void submit_read(struct map *map, enum scsi_pr_in action)
 
 static void read_periodically(struct map *map)
 {
-	if (!map->disk.has_capabilities)
+	if (dsm_disk_needs_capabilities(&map->disk))
 		submit_read(map, SCSI_PR_REPORT_CAPABILITIES);
 	submit_read(map, SCSI_PR_READ_KEYS);
 	submit_read(map, SCSI_PR_READ_RESERVATION);
@@ -293,8 +291,7 @@ void map_set_joined(struct map *map, bool joined)
 
 static void log_in(struct map *map, int path)
 {
-	static const char *const names[NODES] = { "iqn.1", "iqn.2", "iqn.3" };
-	const struct sim_port port = { names[map->node->id - 1], path + 1, (uint16_t)(path + 1) };
+	const struct sim_port port = { initiator_of(map->node), path + 1, (uint16_t)(path + 1) };
 
 	TRACE("%s path %d: up", map->name, path);
 	map->paths[path].login = sim_lun_login(&map->array->sim, &port);
@@ -349,7 +346,7 @@ static void execute_late(struct map *map, const struct packet *late)
 	sim_lun_logout(&map->array->sim, late->login);
 }
 
-/* A write with a key stays in the LUN's queue until a fence aborts it. */
+/* A write stays in the LUN's queue until an abort or a reset, even after a flush. */
 void map_write(struct map *map, int path)
 {
 	static const uint8_t cdb[SCSI_CDB_SIZE] = { SCSI_WRITE_10 };
@@ -363,8 +360,6 @@ void map_write(struct map *map, int path)
 	TRACE("%s path %d: WRITE: %s", map->name, path, result == SCSI_GOOD ? "queued" : "failed");
 	if (result != SCSI_GOOD)
 		feed(map, (struct dsm_caller_event){ .kind = DSM_CALLER_SUSPECT });
-	else if (sim_lun_key(sim, login) == 0)
-		sim_lun_commit_write(sim, login);
 }
 
 /* ---- the life of a map and of a node ---- */

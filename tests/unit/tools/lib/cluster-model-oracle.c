@@ -3,15 +3,21 @@
  * The guarantees of the cluster model, checked against the state of the LUNs:
  *
  * 1. After a successful fence, the victim has no queued write, and cannot write until its unfence.
- * 2. A fence removes no key if something has ruled out its success ever since its start.
+ *    That includes each LUN of `luns=`, whatever the node lists have.
+ * 2. A fence removes no key, and fails, if something has ruled out its success ever since its start.
  * 3. A cluster disk that has lost a key cannot write until a reboot. When the daemon has evidence of
  *    the loss, no cluster disk handles I/O. Nothing else requires a reboot.
  * 4. A join never ends a fence, and no call lets a fenced user of a LUN write again.
+ * 5. An unfence leaves a cluster disk only if the other nodes have left it, and then reserves nothing.
+ * 6. A node with `aptpl = auto` never switches APTPL off while the LUN has keys.
+ * 7. A fence resets LIO only after the writes of a crashed victim have timed out.
  *
  * Each exception is a function whose name starts with limit_, and is one of the known limits in
  * docs/design/reservations.md.
  */
 #include "cluster-model.h"
+
+#define LIO_DATA_OUT_MS 3000 /* the default of dataout_timeout */
 
 static unsigned int bit_of(const struct map *map)
 {
@@ -43,21 +49,26 @@ static int count_paths(const struct map *map)
 	return count;
 }
 
+static bool must_cover(const struct call *fence, const struct map *map)
+{
+	return (fence->disks | fence->shared) & bit_of(map);
+}
+
 /* ---- the known limits ---- */
 
-/* A fence misses a LUN that its node has never joined and has no working map for. */
+/* A fence misses a LUN that is not in `luns=`, if its node has no cluster disk or working map for it. */
 static bool limit_no_working_map(const struct call *fence, const struct map *own)
 {
 	for (const struct path *path = own->paths; path < own->paths + PATHS; path++)
 		if (path->login != 0 && path->outage_step < fence->origin.start_step)
 			return false;
-	return !(fence->disks & bit_of(own));
+	return !must_cover(fence, own);
 }
 
 /* The maps that are no cluster disks share 5 s, so one that hangs can use up the time of the next. */
 static bool limit_other_maps_time(const struct call *fence, const struct map *own)
 {
-	return !(fence->disks & bit_of(own)) && fence->other_maps_ms >= 5000;
+	return !must_cover(fence, own) && fence->other_maps_ms >= 5000;
 }
 
 /*
@@ -67,7 +78,7 @@ static bool limit_other_maps_time(const struct call *fence, const struct map *ow
 static bool limit_registers_during_fence(const struct call *fence, const struct map *victim)
 {
 	return victim->history.register_step >
-	       (fence->disks & bit_of(victim) ? fence->preempt_step : fence->origin.start_step);
+	       (must_cover(fence, victim) ? fence->preempt_step : fence->origin.start_step);
 }
 
 /* Only the reservation locks out a node that has not joined the LUN. A loss of all keys removes it. */
@@ -80,7 +91,7 @@ static bool limit_array_lost_reservation(const struct map *victim)
 /* A fence reserves only the cluster disks of its own node. */
 static bool limit_unreserved_other_map(const struct call *fence, const struct map *own)
 {
-	return !(fence->disks & bit_of(own)) && own->array->sim.type == SCSI_PR_TYPE_NONE;
+	return !must_cover(fence, own) && own->array->sim.type == SCSI_PR_TYPE_NONE;
 }
 
 /* A first join looks for the users of a declared disk only if the LUN is reserved. */
@@ -95,28 +106,19 @@ static bool limit_holder_has_left(const struct array *array)
 	return array->was_left;
 }
 
-/* Without PREEMPT AND ABORT, only the fence that has removed the key resets the LUN. */
-static bool limit_no_second_reset(const struct call *fence, const struct map *victim)
+/*
+ * PREEMPT AND ABORT misses a path without a key. That path can have a write from before the LUN was
+ * reserved, or from before the victim began to leave.
+ */
+static bool limit_partly_registered(const struct call *fence, const struct map *own)
 {
-	return is_tgt(victim->array) && !(fence->preempted & bit_of(victim));
-}
-
-/* A fence cannot abort the writes of a path whose registration the victim itself has removed. */
-static bool limit_victim_has_left(struct map *victim, int path)
-{
-	return victim->history.has_left && !path_has_key(victim, path);
+	return !(fence->reserved & bit_of(own));
 }
 
 /* A join checks that its node is a member before it registers, and a fence can come in between. */
 static bool limit_fence_during_call(const struct origin *origin, const struct map *victim)
 {
 	return victim->history.fence_end > origin->start_step;
-}
-
-/* A call that has found no key may register after another has done so, and after a fence too. */
-static bool limit_registers_twice(const struct origin *origin, const struct map *map)
-{
-	return map->history.key_step > origin->start_step;
 }
 
 /*
@@ -156,11 +158,29 @@ static bool has_foreign_key(const struct array *array)
 	return false;
 }
 
+static bool is_listed(const struct node *node, uint16_t id)
+{
+	for (int i = 0; i < NODES; i++)
+		if (node->list[i] == id)
+			return true;
+	return false;
+}
+
+static bool has_peer_key(const struct map *own, bool only_unlisted)
+{
+	for_each_node(node)
+		if (node != own->node && has_key(&node->maps[own->array->index]) &&
+		    !(only_unlisted && is_listed(own->node, node->id)))
+			return true;
+	return false;
+}
+
 static bool is_obstacle(const struct call *fence, const struct map *own)
 {
-	if (fence->disks & bit_of(own))
-		return count_paths(own) == 0 || !has_key(own) || has_foreign_key(own->array);
-	return !is_cluster_disk(own) && has_key(&fence->victim->maps[own->array->index]) &&
+	if (must_cover(fence, own))
+		return count_paths(own) == 0 || !has_key(own) || has_foreign_key(own->array) ||
+		       (is_listed(own->node, fence->victim_id) && has_peer_key(own, true));
+	return !is_cluster_disk(own) && has_peer_key(own, false) &&
 	       !limit_no_working_map(fence, own) && !limit_other_maps_time(fence, own);
 }
 
@@ -179,6 +199,7 @@ void oracle_on_call_start(struct call *call)
 		call->disks |= is_cluster_disk(own) ? bit_of(own) : 0;
 	call->obstacles = (1U << LUNS) - 1;
 	call->preempt_step = call->origin.start_step;
+	call->preempt_ms = world.now_ms;
 	update_obstacles(call);
 }
 
@@ -197,9 +218,12 @@ void oracle_on_call_end(struct call *call)
 {
 	if (call->origin.kind != CALL_FENCE || call->result < 0)
 		return;
+	if (call->obstacles)
+		violation("a fence has succeeded, although LUN %c rules that out",
+			  'a' + __builtin_ctz(call->obstacles));
 	for_each_map(victim, call->victim) {
 		const struct map *own = &call->node->maps[victim->array->index];
-		const bool is_own_disk = call->disks & bit_of(own);
+		const bool is_own_disk = must_cover(call, own);
 
 		if ((!is_own_disk && !is_cluster_disk(victim)) || limit_no_working_map(call, own) ||
 		    limit_other_maps_time(call, own) || limit_registers_during_fence(call, victim))
@@ -208,7 +232,7 @@ void oracle_on_call_end(struct call *call)
 		victim->history.fence_end = world.step;
 		if (limit_unreserved_other_map(call, own))
 			own->array->release_step = world.step;
-		if (is_own_disk && !limit_no_second_reset(call, victim))
+		if (is_own_disk && own->array->release_step < call->origin.start_step)
 			check_no_queued_write(victim);
 	}
 }
@@ -219,6 +243,16 @@ static void note_loss(struct map *map)
 {
 	map->node->was_preempted = true;
 	map->history.has_lost_key |= map->history.key_step != 0;
+}
+
+static void forget_writes(struct map *map)
+{
+	for (int i = 0; i < PATHS; i++) {
+		struct sim_nexus *nexus = sim_lun_nexus(&map->array->sim, map->paths[i].login);
+
+		if (nexus)
+			nexus->accepted_writes = 0;
+	}
 }
 
 static void on_preempt(struct map *own, const struct packet *packet, uint64_t key)
@@ -232,8 +266,19 @@ static void on_preempt(struct map *own, const struct packet *packet, uint64_t ke
 	if (fence->obstacles)
 		violation("node %u has removed a key, although LUN %c rules out its fence",
 			  own->node->id, 'a' + __builtin_ctz(fence->obstacles));
-	fence->preempted |= bit_of(own);
+	if (packet->command.cdb[1] == SCSI_PR_PREEMPT_AND_ABORT && !is_lio(own->array) &&
+	    limit_partly_registered(fence, own))
+		forget_writes(&fence->victim->maps[own->array->index]);
 	fence->preempt_step = world.step;
+	fence->preempt_ms = world.now_ms;
+}
+
+void oracle_on_reset(struct map *map, const struct packet *packet)
+{
+	const struct call *fence = call_of(&packet->origin);
+
+	if (is_lio(map->array) && world.now_ms - fence->preempt_ms < LIO_DATA_OUT_MS)
+		violation("the reset of %s can hang LIO", map->name);
 }
 
 static bool was_fenced_before(const struct origin *origin, const struct map *map)
@@ -244,6 +289,12 @@ static bool was_fenced_before(const struct origin *origin, const struct map *map
 
 static void on_register(struct map *map, const struct origin *origin)
 {
+	const struct call *call = call_of(origin);
+
+	if (call && call->shared && !(call->shared & bit_of(map)) && map->is_joined &&
+	    !map->is_declared && map->array->keyed_step < origin->start_step)
+		violation("an unfence has registered %s, which all other nodes have left",
+			  map->name);
 	for_each_map(disk, map->node)
 		if (origin->kind == CALL_JOIN && disk->is_joined && was_fenced_before(origin, disk))
 			violation("a join has registered %s, although %s is fenced", map->name,
@@ -251,24 +302,15 @@ static void on_register(struct map *map, const struct origin *origin)
 	if (map->has_user && !map->is_joined && !origin->without_reboot &&
 	    was_fenced_before(origin, map) && !limit_declared_without_reservation(map))
 		violation("%s was registered while its fenced user was running", map->name);
-	if (limit_registers_twice(origin, map))
-		map->history.has_lost_key = false;
 	map->history.fence_start = map->history.fence_end = 0;
 	map->history.register_step = world.step;
 	map->history.has_left = false;
 }
 
-/* Forgets the writes that no fence can abort any more, so that later ones are checked. */
 static void note_effects_of_leave(struct map *map)
 {
 	struct array *array = map->array;
 
-	for (int i = 0; i < PATHS; i++) {
-		struct sim_nexus *nexus = sim_lun_nexus(&array->sim, map->paths[i].login);
-
-		if (nexus && limit_victim_has_left(map, i))
-			nexus->accepted_writes = 0;
-	}
 	if (array->sim.type != SCSI_PR_TYPE_NONE)
 		array->was_left = false;
 	if (map->history.has_left)
@@ -279,7 +321,10 @@ void oracle_on_change(struct map *map, const struct packet *packet)
 {
 	const enum scsi_pr_out action = packet->command.cdb[1];
 	const uint64_t key = get_be64(packet->command.data_out + 8);
+	struct call *call = call_of(&packet->origin);
 
+	if (action == SCSI_PR_RESERVE && call)
+		call->reserved |= bit_of(map);
 	if (action == SCSI_PR_PREEMPT || action == SCSI_PR_PREEMPT_AND_ABORT)
 		on_preempt(map, packet, key);
 	else if (action == SCSI_PR_REGISTER_AND_IGNORE && key != 0 &&
@@ -288,8 +333,20 @@ void oracle_on_change(struct map *map, const struct packet *packet)
 	note_effects_of_leave(map);
 }
 
+void oracle_on_leave_request(const struct call *call, const struct map *map)
+{
+	if (call->origin.kind == CALL_UNFENCE && map->array->retired_step < call->origin.start_step)
+		violation("an unfence leaves %s, although the other nodes have not", map->name);
+}
+
 void oracle_on_leave(struct map *map)
 {
+	for_each_call(call) {
+		if (call->node == map->node) {
+			call->disks &= ~bit_of(map);
+			call->obstacles &= ~bit_of(map);
+		}
+	}
 	map->history.has_left = true;
 	map->history.key_step = 0;
 	map->history.has_lost_key = false;
@@ -306,6 +363,7 @@ void oracle_on_unregister(struct array *array)
 void oracle_on_key_loss(struct array *array)
 {
 	array->release_step = world.step;
+	array->has_lost_keys = true;
 	for_each_node(node)
 		note_loss(&node->maps[array->index]);
 }
@@ -344,13 +402,32 @@ static void check_path(struct map *map, int path)
 		history->key_step = world.step;
 }
 
+static void check_array(struct array *array)
+{
+	const struct sim_lun *sim = &array->sim;
+	const bool is_foreign = has_foreign_key(array);
+
+	array->was_reserved = sim->type != SCSI_PR_TYPE_NONE;
+	if (sim->registration_count > 0)
+		array->has_lost_keys = false;
+	if (sim->registration_count > is_foreign)
+		array->keyed_step = world.step;
+	else if (!array->has_lost_keys)
+		array->retired_step = world.step;
+	if (sim->registration_count == 0 || is_foreign)
+		array->keeps_aptpl = false;
+	if (array->keeps_aptpl && !sim->aptpl)
+		violation("a node has switched off APTPL on LUN %c", 'a' + array->index);
+}
+
 void oracle_check(void)
 {
 	for (struct array *array = world.arrays; array < world.arrays + LUNS; array++)
-		array->was_reserved = array->sim.type != SCSI_PR_TYPE_NONE;
+		check_array(array);
 	for_each_node(node) {
 		if (node->must_reboot && !node->was_preempted && !limit_unconfirmed_keys(node))
 			violation("node %u must reboot, although it has lost no key", node->id);
+		node->has_miscounted |= node->must_reboot && !node->was_preempted;
 		node->was_preempted |= node->must_reboot;
 		for_each_map(map, node)
 			for (int i = 0; i < PATHS; i++)

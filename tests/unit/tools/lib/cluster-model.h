@@ -102,13 +102,17 @@ struct map {
 	struct sim_response response;
 	struct dsm_caller caller;
 	struct dsm_disk disk;
-	uint8_t data[8 + 8 * SIM_REGISTRATIONS_MAX];
+	uint8_t data[SCSI_PR_IN_MAX];
 };
 
 struct node {
 	uint16_t id;
 	uint64_t key;
+	uint16_t list[NODES]; /* the ID that its node list has for each host's name; 0: none */
+	bool forces_aptpl;    /* `aptpl = yes`, except on LIO */
+	bool has_lock;
 	bool must_reboot;    /* in the run state */
+	bool has_miscounted; /* for the oracle: it must reboot because of limit_unconfirmed_keys() */
 	bool was_preempted;  /* for the oracle: any LUN has lost its key during this boot */
 	bool has_seen_loss;  /* for the oracle: the daemon has seen evidence of ->has_lost_key */
 	uint8_t order[LUNS]; /* in which the daemon lists its maps */
@@ -123,6 +127,10 @@ struct array {
 	uint32_t release_step; /* when it last lacked its reservation for an accepted reason */
 	bool was_reserved;     /* after the previous event */
 	bool was_left; /* a leave has removed the reservation, and no node has reserved since */
+	bool has_lost_keys;    /* in a restart, and no host has registered since */
+	bool keeps_aptpl;      /* it has had APTPL and keys ever since the set-up */
+	uint32_t keyed_step;   /* when it last had a key of the cluster */
+	uint32_t retired_step; /* when it last had none, although it had lost none */
 };
 
 /** A process that runs one function of cluster.h. */
@@ -130,7 +138,9 @@ struct call {
 	struct origin origin; /* ->kind is CALL_NONE if the slot is free */
 	struct node *node;
 	struct node *victim;
-	struct map *map; /* the map to join or leave; NULL: all cluster disks */
+	uint16_t victim_id;  /* as looked up or typed */
+	unsigned int shared; /* `luns=`, with one bit for each LUN; 0: no list */
+	struct map *map;     /* the map to join or leave; NULL: all cluster disks */
 	bool force;
 	int error; /* not 0: the process was killed, or has lost its daemon */
 	int result;
@@ -144,7 +154,8 @@ struct call {
 	/* For the oracle. The masks have one bit for each LUN. */
 	unsigned int disks;     /* the node's cluster disks at the start */
 	unsigned int obstacles; /* the LUNs that have ruled out the fence ever since its start */
-	unsigned int preempted;
+	unsigned int reserved;
+	int32_t preempt_ms;    /* of its last PREEMPT, or of its start */
 	int32_t other_maps_ms; /* how long it has waited for maps that are not in ->disks */
 	uint32_t preempt_step; /* of its last PREEMPT, or of its start */
 };
@@ -154,8 +165,9 @@ struct call {
 struct world {
 	uint64_t random;
 	int32_t now_ms;
-	uint32_t step;   /* counts the events */
-	bool has_faults; /* the network and the processes can be slow */
+	uint32_t step;       /* counts the events */
+	bool has_faults;     /* the network and the processes can be slow */
+	unsigned int shared; /* the cluster manager's `luns=`; 0: there is no manager */
 	int32_t timers[CALL_TIMERS + CALLS_MAX];
 	struct call calls[CALLS_MAX];
 	struct array arrays[LUNS];
@@ -195,6 +207,18 @@ static inline bool is_tgt(const struct array *array)
 	return array->sim.quirks == SIM_TGT;
 }
 
+static inline bool forces_aptpl(const struct map *map)
+{
+	return map->node->forces_aptpl && !is_lio(map->array);
+}
+
+static inline const char *initiator_of(const struct node *node)
+{
+	static const char *const names[NODES] = { "iqn.1", "iqn.2", "iqn.3" };
+
+	return names[node->id - 1];
+}
+
 /* ---- test-cluster-model.c ---- */
 
 /** Reports a broken guarantee with the trace of its schedule, and exits. */
@@ -222,7 +246,7 @@ void array_restart(struct array *array);
 
 /* ---- cluster-model-calls.c ---- */
 
-/** Starts a process for @wanted. Returns NULL if there are too many, or if a leave would not run alone. */
+/** Starts a process for @wanted. Returns NULL if there are too many. */
 struct call *call_start(const struct call *wanted);
 void call_resume(struct call *call);
 /** Makes the process end without sending anything else. Its queued request remains. */
@@ -244,6 +268,9 @@ void oracle_on_call_start(struct call *call);
 void oracle_on_call_end(struct call *call);
 /** Call after the LUN has executed the PERSISTENT RESERVE OUT in @packet with GOOD status. */
 void oracle_on_change(struct map *map, const struct packet *packet);
+void oracle_on_reset(struct map *map, const struct packet *packet);
+/** Call when @call requests that @map is no cluster disk any more, and when that is stored. */
+void oracle_on_leave_request(const struct call *call, const struct map *map);
 void oracle_on_leave(struct map *map);
 /** Call after a host has removed its own registration. */
 void oracle_on_unregister(struct array *array);

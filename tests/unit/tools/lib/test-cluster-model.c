@@ -2,10 +2,11 @@
 /*
  * Model checker for joins, fences and unfences, with three nodes, three LUNs and two paths. A schedule
  * sets up a cluster, and then mixes calls and faults, while cluster-model-oracle.c checks the
- * guarantees. This file checks two more:
+ * guarantees. This file checks three more:
  *
  * - If the nodes have the same cluster disks, their fences leave one node with all its keys.
  * - When the faults have stopped, an unfence restores each node, after a reboot if it has lost a key.
+ * - A LUN can be added or removed while a node is fenced.
  *
  * In a trace, "2b" is the map of node 2 for LUN b.
  * Usage: test-cluster-model [SCHEDULES [FIRST-SEED]], or "seed SEED" to trace one schedule.
@@ -20,6 +21,7 @@
 
 #define CLUSTER_ID 0xaabbccddeeff
 #define FOREIGN_KEY 0x1122334455660009
+#define UNUSED_ID 4
 #define SEEDS_PER_SETUP 16 /* they share the result of set_up(), which saves its time */
 #define EVENTS_MAX 24
 #define SETTLE_MS 60000 /* longer than all retry delays and time limits */
@@ -135,12 +137,59 @@ static void expect_success(const struct call *call)
 
 /* ---- the start ---- */
 
+static void correct_lists(void)
+{
+	for_each_node(node)
+		for (uint16_t i = 0; i < NODES; i++)
+			node->list[i] = i + 1;
+}
+
+/* Hosts 2 and 3 have been given each other's IDs. */
+static void swap_ids(void)
+{
+	TRACE("the IDs of hosts 2 and 3 are swapped");
+	for_each_node(node) {
+		node->list[1] = 3;
+		node->list[2] = 2;
+	}
+}
+
+/* One node has missed that another host was added, or has got a new ID. */
+static void outdate_list(void)
+{
+	struct node *node = &world.nodes[choose(NODES)];
+	const uint32_t host = (node->id + choose(NODES - 1)) % NODES;
+
+	node->list[host] = choose(2) ? UNUSED_ID : 0;
+	TRACE("node %u lists host %u as %u", node->id, host + 1, node->list[host]);
+}
+
+static unsigned int cluster_disks_of(struct node *node)
+{
+	unsigned int disks = 0;
+
+	for_each_map(map, node)
+		disks |= (unsigned int)is_cluster_disk(map) << map->array->index;
+	return disks;
+}
+
+static void join(struct map *map)
+{
+	struct node *node = map->node;
+	const struct call *call =
+		run_call((struct call){ { .kind = CALL_JOIN }, node, .map = map });
+
+	if (node->list[node->id - 1] == node->id)
+		expect_success(call);
+}
+
 static void create_node(struct node *node)
 {
 	const size_t index = (size_t)(node - world.nodes);
 
 	node->id = (uint16_t)(index + 1);
 	node->key = reservation_key(CLUSTER_ID, node->id);
+	node->forces_aptpl = choose(2);
 	for (uint8_t i = 0; i < LUNS; i++) {
 		struct map *map = &node->maps[i];
 		const uint32_t other = choose(i + 1);
@@ -181,12 +230,21 @@ static void set_up(void)
 	}
 	for_each_node(node)
 		create_node(node);
+	correct_lists();
+	if (!is_race && choose(16) == 0)
+		swap_ids();
 	settle();
 	for_each_node(node)
 		for_each_map(map, node)
 			if (map->exists && choose(8) >= unjoined_eighths)
-				expect_success(run_call(
-					(struct call){ { .kind = CALL_JOIN }, node, .map = map }));
+				join(map);
+	if (!is_race && world.nodes[0].list[1] == 2 && choose(6) == 0)
+		outdate_list();
+	if (choose(2))
+		world.shared = cluster_disks_of(&world.nodes[0]) |
+			       cluster_disks_of(&world.nodes[1]);
+	for (int i = 0; i < LUNS; i++)
+		world.arrays[i].keeps_aptpl = world.arrays[i].sim.aptpl;
 	for_each_node(node)
 		for_each_map(map, node)
 			map->has_user = map->exists && choose(2);
@@ -201,18 +259,39 @@ static int32_t choose_duration_ms(void)
 	return (int32_t)choose(limits_ms[choose(ARRAY_SIZE(limits_ms))]);
 }
 
-static void start_fence(struct node *node)
+/* An administrator may run pathctl alongside the cluster manager. */
+static unsigned int choose_list(void)
 {
-	struct node *victim = &world.nodes[(node->id + choose(NODES - 1)) % NODES];
+	return choose(4) ? world.shared : 0;
+}
 
-	call_start(&(struct call){ { .kind = CALL_FENCE }, node, .victim = victim });
+/* Only a name that the list lacks, or a typing error, makes the administrator use an ID. */
+static void start_fence(struct node *node, struct node *victim)
+{
+	const uint16_t id = node->list[victim->id - 1] ?: victim->id;
+	const bool is_mistyped = !is_race && choose(32) == 0;
+
+	call_start(&(struct call){ { .kind = CALL_FENCE },
+				   node,
+				   .victim = victim,
+				   .victim_id = is_mistyped ? 11 * id : id,
+				   .shared = choose_list() });
 }
 
 static void start_unfence(struct node *node)
 {
 	if (!is_race)
 		call_start(&(struct call){ { CALL_UNFENCE, .without_reboot = choose(16) == 0 },
-					   .node = node });
+					   .node = node,
+					   .shared = choose_list() });
+}
+
+/* A cluster manager repeats a fence that has timed out. */
+static void kill_call(struct call *call)
+{
+	call_kill(call);
+	if (call->victim && choose(2))
+		start_fence(call->node, call->victim);
 }
 
 static void set_foreign_key(struct array *array, uint64_t key)
@@ -254,8 +333,10 @@ static void start_event(void)
 	const uint32_t chance = choose(100);
 
 	world.step++;
-	if (chance < 20) {
-		start_fence(node);
+	if (chance < 2 && !is_race) {
+		world.shared ^= 1U << choose(LUNS);
+	} else if (chance < 20) {
+		start_fence(node, &world.nodes[(node->id + choose(NODES - 1)) % NODES]);
 	} else if (chance < 28) {
 		start_unfence(node);
 	} else if (chance < 31 && !is_race) {
@@ -266,7 +347,8 @@ static void start_event(void)
 					   node,
 					   .map = choose(4) ? &node->maps[choose(LUNS)] : NULL });
 	} else if (chance < 40) {
-		call_start(&(struct call){ { .kind = CALL_CHECK }, .node = node });
+		call_start(&(struct call){
+			{ .kind = CALL_CHECK }, .node = node, .shared = choose_list() });
 	} else if (chance < 50) {
 		for_each_map(written, node)
 			map_write(written, (int)choose(PATHS));
@@ -277,7 +359,7 @@ static void start_event(void)
 	} else if (chance < 77 && map->exists) {
 		map_remove(map, choose_duration_ms());
 	} else if (chance < 83 && call->origin.kind != CALL_NONE) {
-		call_kill(call);
+		kill_call(call);
 	} else if (chance >= 83 && chance < 88) {
 		node_restart_daemon(map->node);
 	} else if (chance >= 88 && chance < 98) {
@@ -303,21 +385,27 @@ static bool can_write_everywhere(struct node *node)
 	return true;
 }
 
+/* After a boot, a node cannot tell its key on tgt from that of another host. */
+static bool awaits_unfence(struct node *node)
+{
+	bool awaits = false;
+
+	for_each_map(map, node) {
+		if (sim_lun_count(&map->array->sim, node->key) == 0)
+			return false;
+		awaits |= is_tgt(map->array) && !map->had_key;
+	}
+	return awaits && !node->must_reboot;
+}
+
 static void check_survivor(void)
 {
 	totals.races++;
 	for_each_node(node)
-		if (can_write_everywhere(node) || limit_unconfirmed_keys(node))
+		if (can_write_everywhere(node) || awaits_unfence(node) || node->has_miscounted ||
+		    limit_unconfirmed_keys(node))
 			return;
 	violation("no node can write on all LUNs after the fences");
-}
-
-static bool has_cluster_disk(struct node *node)
-{
-	for_each_map(map, node)
-		if (is_cluster_disk(map))
-			return true;
-	return false;
 }
 
 static void unfence(struct node *node)
@@ -325,7 +413,7 @@ static void unfence(struct node *node)
 	const struct call *call = run_call((struct call){
 		{ .kind = CALL_UNFENCE }, node, .force = limit_interrupted_join(node) });
 
-	if (call->result == -ENOENT && !has_cluster_disk(node))
+	if (call->result == -ENOENT && cluster_disks_of(node) == 0)
 		return;
 	expect_success(call);
 	if (!can_write_everywhere(node))
@@ -334,6 +422,7 @@ static void unfence(struct node *node)
 
 static void recover(void)
 {
+	correct_lists();
 	for (int i = 0; i < LUNS; i++)
 		if (sim_lun_count(&world.arrays[i].sim, FOREIGN_KEY) > 0)
 			set_foreign_key(&world.arrays[i], 0);
@@ -347,6 +436,36 @@ static void recover(void)
 		}
 		unfence(node);
 	}
+}
+
+/* Nodes 1 and 3 leave a LUN while node 2 is fenced. They join it again, or node 2 returns without it. */
+static void check_change_of_luns(int lun)
+{
+	struct node *absent = &world.nodes[1];
+	const struct sim_lun *sim = &world.arrays[lun].sim;
+	const unsigned int others = cluster_disks_of(&world.nodes[0]) & ~(1U << lun);
+
+	for_each_node(node)
+		if (node->maps[lun].is_declared || others == 0 ||
+		    (node != absent && (cluster_disks_of(node) & others) != others))
+			return;
+	for_each_node(node)
+		if (node != absent)
+			expect_success(run_call((struct call){
+				{ .kind = CALL_LEAVE }, node, .map = &node->maps[lun] }));
+	if (choose(2)) {
+		join(&world.nodes[0].maps[lun]);
+		join(&world.nodes[2].maps[lun]);
+		if (sim->type == SCSI_PR_TYPE_NONE)
+			violation("the reservation of LUN %c waits for a fenced node", 'a' + lun);
+		return;
+	}
+	node_reboot(absent);
+	settle();
+	expect_success(
+		run_call((struct call){ { .kind = CALL_UNFENCE }, absent, .shared = others }));
+	if (absent->maps[lun].is_joined || sim->registration_count > 0)
+		violation("node 2 has kept the removed LUN %c", 'a' + lun);
 }
 
 /* A second unfence joins the LUNs on which another node has regained its key after the first. */
@@ -363,11 +482,14 @@ static void check_last_fence(void)
 	for_each_map(map, &world.nodes[0])
 		if (!is_cluster_disk(map) && map->array->sim.registration_count > 0)
 			unfence(&world.nodes[0]);
-	if (!has_cluster_disk(&world.nodes[0]))
+	if (cluster_disks_of(&world.nodes[0]) == 0)
 		return;
 	expect_success(run_call((struct call){ { .kind = CALL_CHECK }, .node = &world.nodes[0] }));
-	expect_success(run_call((struct call){
-		{ .kind = CALL_FENCE }, &world.nodes[0], .victim = &world.nodes[1] }));
+	expect_success(run_call((struct call){ { .kind = CALL_FENCE },
+					       &world.nodes[0],
+					       .victim = &world.nodes[1],
+					       .victim_id = 2 }));
+	check_change_of_luns((int)choose(LUNS));
 }
 
 static void run_schedule(void)

@@ -34,14 +34,16 @@
 	}
 #define NODE_STATE(reboot_reason, maps) STATE("ListReservations", reboot_reason, maps)
 #define UNREGISTERED_ONCE STATE("!ListReservations", "", DISK("unregistered"))
-#define DISK(state) \
-	"{\"map\":\"data\",\"state\":\"" state "\",\"was_joined\":true,\"settings\":{\"type\":7}}"
+#define DISK(state)                                                                           \
+	"{\"map\":\"data\",\"wwid\":\"36001\",\"paths\":[{\"session\":1}],\"state\":\"" state \
+	"\",\"was_joined\":true,\"settings\":{\"type\":7}}"
 #define RESPONSE(cdb, status, data)                                                   \
 	{                                                                             \
 		cdb, "{\"parameters\":{\"status\":" status ",\"data\":\"" data "\"}}" \
 	}
 #define READ_KEYS "\"cdb\":\"5e00"
 #define READ_RESERVATION "\"cdb\":\"5e01"
+#define RESET "\"as_node\":true,\"session\":1"
 #define PR_OUT "\"cdb\":\"5f"
 /* @length: of the keys, as two hexadecimal digits. The first form applies to one read. */
 #define KEYS_ONCE(length, keys) RESPONSE("!" READ_KEYS, "0", "00000001000000" length keys)
@@ -83,13 +85,62 @@ static const struct row rows[] = {
 	  "",
 	  "",
 	  PREEMPT("3") },
-	{ "luns is ignored with a warning",
-	  "action=off\nplug=0x2\nluns=log\n",
+	{ "luns accepts spaces and repeated WWIDs, and power_timeout accepts 0",
+	  "action=off\nplug=0x2\nluns= 36001 , 36001,\npower_timeout=0\n",
 	  { KEYS_ONCE("10", KEY("1") KEY("2")) },
 	  FENCE_DONE,
 	  "",
-	  "warning: the parameter luns is ignored",
+	  "",
 	  PREEMPT("2") },
+	{ "luns is required",
+	  "action=off\nplug=2\nluns=\n",
+	  { { 0 } },
+	  FENCE_FAILED,
+	  "",
+	  "set luns= to their WWIDs",
+	  NULL },
+	{ "luns rejects a path",
+	  "action=monitor\nluns=/dev/mapper/data\n",
+	  { { 0 } },
+	  FENCE_FAILED,
+	  "",
+	  "/dev/mapper/data is a path",
+	  NULL },
+	{ "luns rejects the name of a map",
+	  "action=off\nplug=2\nluns=data\n",
+	  { KEYS_ONCE("10", KEY("1") KEY("2")) },
+	  FENCE_FAILED,
+	  "",
+	  "use the WWID, here 36001",
+	  "ListReservations" },
+	{ "off fails if a LUN of luns has no map",
+	  "action=off\nplug=2\nluns=36001,36002\npower_timeout=1\n",
+	  { KEYS_ONCE("10", KEY("1") KEY("2")) },
+	  FENCE_FAILED,
+	  "",
+	  "the shared LUN 36002 is missing",
+	  "ListReservations" },
+	{ "off resets the LUN if the node has no key",
+	  "action=off\nplug=2\n",
+	  { { 0 } },
+	  FENCE_DONE,
+	  "",
+	  "",
+	  RESET },
+	{ "off fails if that reset fails",
+	  "action=off\nplug=2\npower_timeout=1\n",
+	  { RESPONSE(RESET, "2", "") },
+	  FENCE_FAILED,
+	  "",
+	  "LOGICAL UNIT RESET has failed",
+	  RESET },
+	{ "off fails if an unlisted node has a key",
+	  "action=off\nplug=2\n",
+	  { KEYS("18", KEY("1") KEY("2") KEY("7")) },
+	  FENCE_FAILED,
+	  "",
+	  "run `pathctl pr fence 7`",
+	  READ_KEYS },
 	{ "off fails after a lost race",
 	  "action=off\nplug=2\n",
 	  { KEYS_ONCE("10", KEY("1") KEY("2")), RESPONSE(PR_OUT, "24", ""), KEYS("08", KEY("2")) },
@@ -111,12 +162,12 @@ static const struct row rows[] = {
 	  "",
 	  "has the key 1122334455660001",
 	  READ_KEYS },
-	{ "off fails without a cluster disk",
+	{ "off fails if a LUN of luns is no cluster disk",
 	  "action=off\nplug=2\n",
 	  { NODE_STATE("", DISK("off")) },
 	  FENCE_FAILED,
 	  "",
-	  "this node has no cluster disk",
+	  "run `pathctl pr join data`",
 	  "ListReservations" },
 	{ "off fails on a node that must reboot",
 	  "action=off\nplug=2\n",
@@ -232,12 +283,12 @@ static const struct row rows[] = {
 	  "",
 	  "map data: PERSISTENT RESERVE IN has failed",
 	  READ_KEYS },
-	{ "monitor accepts the key of an unlisted node",
+	{ "monitor fails if an unlisted node has a key",
 	  "action=monitor\n",
 	  { KEYS("10", KEY("1") KEY("7")) },
-	  FENCE_DONE,
+	  FENCE_FAILED,
 	  "",
-	  "",
+	  "node 7 has a key, but is not in the node list",
 	  READ_KEYS },
 	{ "monitor fails if this node has no key",
 	  "action=monitor\n",
@@ -279,7 +330,7 @@ static const struct row rows[] = {
 	  { { 0 } },
 	  FENCE_FAILED,
 	  "",
-	  "fence_pathd: power_timeout=soon: must be 1 to 86400 seconds\n",
+	  "fence_pathd: power_timeout=soon: must be 0 to 86400 seconds\n",
 	  NULL },
 };
 
@@ -299,6 +350,7 @@ static struct fake_pathd *start_daemon(const struct fake_reply *replies)
 		KEYS("08", KEY("1")),
 		RESPONSE(READ_RESERVATION, "0", "000000010000001000000000000000000000000000070000"),
 		RESPONSE(PR_OUT, "0", ""),
+		RESPONSE(RESET, "0", ""),
 		{ 0 },
 	};
 	static struct fake_reply all[FAKE_REPLIES_MAX];
@@ -331,7 +383,7 @@ static struct run run_agent(int argc, char **argv, const char *given, const char
 		fputs(names, file);
 		fclose(file);
 	}
-	assert_true(asprintf(&text, "nodes=%s\n%s", nodes, given) > 0);
+	assert_true(asprintf(&text, "nodes=%s\nluns=36001\n%s", nodes, given) > 0);
 	in = fmemopen(text, strlen(text), "r");
 	run.status = fence_main(argc, argv, in, out, errors);
 	fclose(in);
@@ -408,18 +460,26 @@ static void node_names_are_resolved_through_corosync(void **state)
 		const char *given;
 		enum fence_status status;
 		const char *expected;
+		const char *names; /* the agent's own list, or NULL */
 	} cases[] = {
-		{ "action=list\n", FENCE_DONE, "alpha,\n10.0.0.2,\n" },
-		{ "action=off\nplug=alpha\n", FENCE_DONE, PREEMPT("c") },
-		{ "action=off\nplug=10.0.0.1\n", FENCE_DONE, PREEMPT("c") },
-		{ "action=off\nplug=12\n", FENCE_DONE, PREEMPT("c") },
+		{ "action=list\n", FENCE_DONE, "alpha,\n10.0.0.2,\n", NULL },
+		{ "action=off\nplug=alpha\n", FENCE_DONE, PREEMPT("c"), NULL },
+		{ "action=off\nplug=10.0.0.1\n", FENCE_DONE, PREEMPT("c"), NULL },
+		{ "action=off\nplug=12\n", FENCE_DONE, PREEMPT("c"), NULL },
 		/* 1 is a list index, not a node ID. */
-		{ "action=off\nplug=1\n", FENCE_FAILED, "unknown node 1:" },
+		{ "action=off\nplug=1\n", FENCE_FAILED, "unknown node 1:", NULL },
 		/*
 		 * An ID derived from an address is too large, and truncating it could select
 		 * another node.
 		 */
-		{ "action=off\nplug=10.0.0.2\n", FENCE_FAILED, "node 10.0.0.2: " },
+		{ "action=off\nplug=10.0.0.2\n", FENCE_FAILED, "node 10.0.0.2: ", NULL },
+		{ "action=off\nplug=alpha\n", FENCE_DONE, PREEMPT("c"), "1 own\n12 alpha\n" },
+		{ "action=off\nplug=alpha\n", FENCE_FAILED, "has another ID in corosync",
+		  "1 own\n3 alpha\n12 beta\n" },
+		{ "action=on\nplug=alpha\n", FENCE_FAILED, "has another ID in corosync",
+		  "1 alpha\n" },
+		/* pcmk_host_map passes an ID. */
+		{ "action=off\nplug=12\n", FENCE_DONE, PREEMPT("c"), "1 alpha\n12 beta\n" },
 	};
 	static const struct fake_reply replies[FAKE_REPLIES_MAX] = { KEYS_ONCE("10",
 									       KEY("1") KEY("c")) };
@@ -439,7 +499,7 @@ static void node_names_are_resolved_through_corosync(void **state)
 	setenv("PATH", paths, 1);
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
 		struct run run = run_agent(1, (char *[]){ "fence_pathd", NULL }, cases[i].given,
-					   NULL, replies);
+					   cases[i].names, replies);
 
 		assert_int_equal(run.status, cases[i].status);
 		assert_true(strstr(run.out, cases[i].expected) ||
@@ -496,6 +556,23 @@ static void command_line_options_are_parsed(void **state)
 	}
 }
 
+static void luns_holds_1024_wwids(void **state)
+{
+	static char list[34 * (FENCE_LUNS_MAX + 1) + 1];
+	struct fence_options options;
+	struct fault fault = { 0 };
+
+	for (size_t i = 0; i <= FENCE_LUNS_MAX; i++)
+		sprintf(list + 34 * i, "3%032zx,", i);
+	assert_int_equal(fence_options_parse(3, (char *[]){ "f", "-d", list + 34, NULL }, &options,
+					     &fault),
+			 0);
+	assert_int_equal(options.wwid_count, 1024);
+	assert_int_equal(fence_options_parse(3, (char *[]){ "f", "-d", list, NULL }, &options,
+					     &fault),
+			 -EINVAL);
+}
+
 static void metadata_lists_actions_and_parameters(void **state)
 {
 	static const struct fake_reply none[1];
@@ -504,6 +581,7 @@ static void metadata_lists_actions_and_parameters(void **state)
 
 	assert_int_equal(run.status, FENCE_DONE);
 	assert_non_null(strstr(run.out, "<action name=\"on\" on_target=\"1\" automatic=\"1\"/>"));
+	assert_non_null(strstr(run.out, "name=\"luns\" unique=\"0\" required=\"1\""));
 	assert_non_null(strstr(run.out, "<getopt mixed=\"-t, --power-timeout=[SECONDS]\"/>"));
 	assert_non_null(strstr(run.out, "<parameter name=\"port\" unique=\"0\" required=\"0\" "
 					"deprecated=\"1\">"));
@@ -512,7 +590,8 @@ static void metadata_lists_actions_and_parameters(void **state)
 
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 5] = {
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 6] = {
+		cmocka_unit_test(luns_holds_1024_wwids),
 		cmocka_unit_test(ambiguous_node_list_prevents_fencing),
 		cmocka_unit_test(node_names_are_resolved_through_corosync),
 		cmocka_unit_test(validate_all_fails_without_node_list),
@@ -521,9 +600,9 @@ int main(void)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		tests[i + 5].name = rows[i].name;
-		tests[i + 5].test_func = check_row;
-		tests[i + 5].initial_state = (void *)&rows[i];
+		tests[i + 6].name = rows[i].name;
+		tests[i + 6].test_func = check_row;
+		tests[i + 6].initial_state = (void *)&rows[i];
 	}
 	return cmocka_run_group_tests_name("fence agent", tests, NULL, NULL);
 }

@@ -305,8 +305,8 @@ static void cluster_disk_without_aptpl_is_reported(void **state)
 	check(*state, daemon.path, STATUS_DONE,
 	      "ok: daemon: pathd " PATHD_VERSION " is running, pid 42\n"
 	      "warning: fencing: every node must reboot after a restart of the array, because these cluster "
-	      "disks then lose their keys: a: on LIO with an explicit ACL for each node, set `aptpl = yes` in "
-	      "pathd.conf; otherwise use an array that supports APTPL\n"
+	      "disks then lose their keys: a: if the array supports APTPL, set `aptpl = yes` in "
+	      "pathd.conf; on LIO, first give each node an explicit ACL\n"
 	      "note: fencing: fencing a node would not stop its writes to these maps: c: if the cluster's nodes "
 	      "share one of these maps, run `pathctl pr join MAP` on each\n"
 	      "ok: plane: the kernel data plane is in use: auto\n" GOOD_KERNEL NO_CONFLICTS
