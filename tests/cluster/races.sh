@@ -8,7 +8,7 @@ rounds=${PATHD_RACES:-50}
 head_start_ms=300
 [ "$KERNEL" != uml ] || head_start_ms=80
 
-cluster_limit=$((300 + rounds * 15)) # each fence waits 4 s on LIO
+cluster_limit=$((300 + rounds * 25)) # each fence waits 8 s on LIO
 start_cluster
 RANDOM=${PATHD_TEST_SEED:-1}
 mkfifo "$work/nap"

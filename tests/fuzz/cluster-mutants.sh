@@ -78,7 +78,7 @@ mutant "a fence does not verify" $fence \
 mutant "a fence does not reset LIO" $fence \
 	'lun->is_aborted ? 0' 'lun->is_aborted || lun->map.checks_at_execution ? 0'
 mutant "a fence resets LIO immediately" $fence \
-	'cluster_sleep(DATA_OUT_MS);' ''
+	'cluster_sleep(PARTIAL_WRITES_MS);' ''
 mutant "a fence does not reset a LUN that cannot abort" $fence \
 	'if (result == -EOPNOTSUPP)' 'if (result == -EOPNOTSUPP && (lun->is_aborted = !lun->map.checks_at_execution, true))'
 mutant "a fence does not reset a LUN on which the victim has no key" $fence \

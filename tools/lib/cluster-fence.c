@@ -14,7 +14,11 @@
 
 #include "cluster-lun.h"
 
-#define DATA_OUT_MS 4000 /* LIO drops a write whose data is overdue, by default after 3 s */
+/*
+ * By default, a victim stops its I/O within 4 s (check-interval), and LIO drops a write whose data is
+ * overdue after 3 s (dataout_timeout). The last second is our margin.
+ */
+#define PARTIAL_WRITES_MS 8000
 #define REREAD_MS 1000   /* our limit: `pr status` must work while a LUN hangs */
 #define RECONNECT_MS 500 /* estimate: sessions that reconnect together have logged in by then */
 
@@ -164,12 +168,12 @@ static int wait_for_partial_writes(const struct operation *operation)
 		can_hang |= lun->is_selected && lun->map.checks_at_execution;
 	if (!can_hang)
 		return 0;
-	if (operation_left_ms(operation) <= DATA_OUT_MS)
+	if (operation_left_ms(operation) <= PARTIAL_WRITES_MS)
 		return fault_set(operation->fault, -ENODATA,
 				 "the time limit does not leave the %d s that a fence must wait on "
 				 "this target; raise it, and repeat the fence",
-				 DATA_OUT_MS / 1000);
-	cluster_sleep(DATA_OUT_MS);
+				 PARTIAL_WRITES_MS / 1000);
+	cluster_sleep(PARTIAL_WRITES_MS);
 	return 0;
 }
 

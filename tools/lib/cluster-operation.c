@@ -117,7 +117,7 @@ static int select_shared(struct operation *operation, const struct cluster_node 
 	if (!map)
 		return fault_set(operation->fault, -ENODATA,
 				 "the shared LUN %.128s is missing on this node; restore its paths, "
-				 "log in to its target, or correct luns=",
+				 "log in, attach it, or correct luns=",
 				 wwid);
 	if (!has_wwid(map, wwid))
 		return fault_set(operation->fault, -EINVAL,

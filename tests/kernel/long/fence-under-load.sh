@@ -3,6 +3,7 @@
 # A reset can hang LIO while a write waits for its data. Node b sends large writes over a slow link, and crashes
 # between 2 s before its fence and 4 s after that has started. The fencing node a (kernel data plane) and node c
 # (engine) have verified I/O with large writes too, none of which may fail.
+# In a last round, node b is still sending when it crashes after 6.5 s, which hangs LIO.
 # Usage: fence-under-load.sh [ROUNDS]
 kernel_virtual_time=yes
 export PATHD_KERNEL_SECONDS=${PATHD_KERNEL_SECONDS:-900} PATHD_VIRTUAL_SECONDS=${PATHD_VIRTUAL_SECONDS:-3600}
@@ -27,13 +28,16 @@ fence_crashing_node() { # MILLISECONDS: the time of the crash, relative to the s
 	agent off b || return
 	wait $crash
 }
-round() { # MILLISECONDS
+start_victim() { # MILLISECONDS QUEUE-DEPTH
 	local before
 	check "$1 ms: node b is unfenced" on b agent on b || return
 	before=$(sent_bytes)
-	start_writer b 56M --iodepth=4
+	start_writer b 56M --iodepth="$2" --size=8M
 	writer=$spawned
-	check "$1 ms: node b sends its writes" wait_until 3 eval '[ "$(sent_bytes)" -gt $((before + 300000)) ]' || return
+	check "$1 ms: node b sends its writes" wait_until 3 eval '[ "$(sent_bytes)" -gt $((before + 300000)) ]'
+}
+round() { # MILLISECONDS
+	start_victim "$1" 4 || return
 	check "$1 ms: the fence succeeds" fence_crashing_node "$1" || return
 	wait "$pid_b" "$writer" 2>/dev/null
 	check "$1 ms: the I/O of node a continues" io_completes || return
@@ -74,5 +78,8 @@ stop_traffic "no I/O of node a has failed"
 for node in a c; do
 	equals "node $node has not lost a session" "$(at $node ctl session list --json | jq '[.sessions[].drops] | add')" 0
 done
-end_node b
 end_node c
+
+start_victim 6500 8 || exit
+expected_failure "a reset hangs LIO if the victim crashes during a write just before it" "LOGICAL UNIT RESET" \
+	check "6500 ms: the fence succeeds" fence_crashing_node 6500

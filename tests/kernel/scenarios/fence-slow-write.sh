@@ -10,7 +10,7 @@ kernel_virtual_time=yes
 medium() { dd "if=$loop" bs=4k skip=256 count=1 iflag=direct status=none | od -An -tu1 -N1 | tr -d ' '; }
 holds_write() { [ "$(dmsetup status slow | awk '$3 == "delay" { print $5 }')" -gt 0 ]; }
 
-[ "$1" = lio ] && delay_ms=12000 || delay_ms=50000
+[ "$1" = lio ] && delay_ms=11000 || delay_ms=50000
 network 2
 start_udev
 load_modules loop dm-mod dm-delay
