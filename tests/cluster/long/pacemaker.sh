@@ -3,7 +3,7 @@
 # Tests a Pacemaker cluster with a file system on a shared LUN. The node that has mounted it loses power,
 # and the other node mounts it after fence_pathd has fenced the first. The cluster then recovers without
 # an administrator from the fence of a running node, and from a restart of the array without APTPL.
-# LUNs are added and removed as in docs/howto/cluster.md, which must not stop the file system.
+# LUNs are added and removed as in docs/howto/cluster.md, which must stop no service on either node.
 . "$(dirname "$0")/../lib.sh" "$@"
 
 cluster_limit=1200
@@ -46,8 +46,12 @@ configure() {
 				<nvpair id="data-p3" name="fstype" value="ext4"/>
 			</instance_attributes>
 		</primitive>
+		<primitive id="dummy" class="ocf" provider="heartbeat" type="Dummy">
+			<instance_attributes id="dummy-p"><nvpair id="dummy-p1" name="state" value="/run/dummy"/></instance_attributes>
+		</primitive>
 	</resources>' && on a cibadmin --modify --allow-create --scope constraints --xml-text '<constraints>
 		<rsc_location id="first" rsc="data" node="a" score="100"/>
+		<rsc_location id="second" rsc="dummy" node="b" score="100"/>
 	</constraints>'
 }
 check "Pacemaker runs" on a wait_until 60 cibadmin --query
@@ -57,19 +61,29 @@ check "node a mounts the file system" on a wait_until 60 mountpoint /srv || exit
 
 # ---- changes of luns= ----
 
-set_managed() { on "$1" crm_resource --resource data --meta --set-parameter is-managed --parameter-value "$2"; } # NODE true|false
-# A stop of the resource would kill the process that is in /srv.
+set_managed() { # NODE true|false
+	local resource
+	for resource in data dummy; do
+		on "$1" crm_resource --resource $resource --meta --set-parameter is-managed --parameter-value "$2" || return
+	done
+}
+unfences() { on "$1" stonith_admin --history '*' --verbose | grep -c '^unfencing of . successful'; } # NODE
+has_unfences() { [ "$(unfences "$1")" -ge "$2" ]; }                                                   # NODE COUNT
+# A stop of the resources would kill the process that is in /srv, and delete the dummy's file.
 change_luns() { # CASE NODE WWIDS [LEAVING-NODE…]: NODE has mounted the file system
-	local node user
+	local node user expected
+	expected=$(($(unfences "$2") + ${#guest_pid[@]} - 1))
 	user=$(on "$2" eval 'spawn user.log env -C /srv sleep 600; echo $spawned')
-	check "$1: the service is unmanaged" set_managed "$2" false
+	check "$1: the dummy runs" on b eval 'wait_until 30 test -e /run/dummy && echo running >/run/dummy'
+	check "$1: the services are unmanaged" set_managed "$2" false
 	for node in "${@:4}"; do check "$1: node $node leaves the LUN" on "$node" pr leave "$last"; done
 	check "$1: luns= is changed" on "$2" crm_resource --resource storage --set-parameter luns --parameter-value "$3"
-	check "$1: the cluster settles" on "$2" crm_resource --wait --timeout 90s
+	check "$1: each running node is unfenced" wait_until 30 has_unfences "$2" $expected
 	check "$1: pr verify succeeds" on "$2" pr verify
-	check "$1: the service is managed again" set_managed "$2" true
-	check "$1: the cluster settles again" on "$2" crm_resource --wait --timeout 90s
-	check "$1: the service has not stopped" on "$2" kill "$user"
+	check "$1: the services are managed again" set_managed "$2" true
+	check "$1: the cluster settles" on "$2" crm_resource --wait --timeout 90s
+	check "$1: the file system has not stopped" on "$2" kill "$user"
+	check "$1: the dummy has not stopped" on b test -s /run/dummy
 	check "$1: the fence device runs" on "$2" eval 'crm_resource --locate -r storage | grep "is running"'
 }
 has_no_last_lun() { equals "$1: the LUN has no key" "$(on target holders)" "a:2 b:2,a:2 b:2,No SPC-3 Reservation holder"; } # CASE
