@@ -269,16 +269,13 @@ static void override_flags(struct dsm_caller *caller)
 		path->recheck = true;
 }
 
-/*
- * Each REGISTER sets the APTPL bit of the whole LUN, and another host may have changed that bit. It is
- * read on the path of the REGISTER, because one port may respond for another LUN.
- */
+/* Each REGISTER sets the APTPL bit of the whole LUN, and another host may have changed that bit. */
 static void read_aptpl_first(struct dsm_caller *caller)
 {
 	const struct dsm_caller_path *path = caller_path_of(caller, caller->next.path.port);
 
 	if (caller->config.keeps_aptpl && caller_is_register(&caller->next.request) &&
-	    caller->lun.aptpl_port != path->port)
+	    caller->lun.aptpl_port != path->port && caller->lun.aptpl_port != DSM_CALLER_SOME_PORT)
 		plan(caller, DSM_CALLER_STEP_READ_APTPL, path, in(SCSI_PR_REPORT_CAPABILITIES));
 }
 

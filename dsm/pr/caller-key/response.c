@@ -158,6 +158,9 @@ static void on_aptpl(struct dsm_caller *caller, uint32_t port, bool good,
 	if (!good || scsi_pr_capabilities_decode(event->data, event->data_length, &lun) < 0)
 		return;
 	bit = lun.aptpl_capable && lun.aptpl_active ? SCSI_PR_APTPL : 0;
+	/* A change applies only to this port, because one port may respond for another LUN. */
+	if (bit == (record->flags & SCSI_PR_APTPL))
+		caller->lun.aptpl_port = DSM_CALLER_SOME_PORT;
 	record->flags = (record->flags & ~SCSI_PR_APTPL) | bit;
 	record->next_flags = (record->next_flags & ~SCSI_PR_APTPL) | bit;
 }
