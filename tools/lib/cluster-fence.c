@@ -160,21 +160,16 @@ static int remove_victim(struct lun *lun)
 /* ---- third pass: end the writes that the LUN has accepted from the victim ---- */
 
 /* A reset can hang LIO while a write of a crashed victim still waits for its data. */
-static int wait_for_partial_writes(const struct operation *operation)
+static void wait_for_partial_writes(struct operation *operation)
 {
 	bool can_hang = false;
 
 	for_each_lun(lun, operation)
 		can_hang |= lun->is_selected && lun->map.checks_at_execution;
 	if (!can_hang)
-		return 0;
-	if (operation_left_ms(operation) <= PARTIAL_WRITES_MS)
-		return fault_set(operation->fault, -ENODATA,
-				 "the time limit does not leave the %d s that a fence must wait on "
-				 "this target; raise it, and repeat the fence",
-				 PARTIAL_WRITES_MS / 1000);
+		return;
 	cluster_sleep(PARTIAL_WRITES_MS);
-	return 0;
+	operation->deadline_ms += PARTIAL_WRITES_MS;
 }
 
 /* A missing key proves nothing: whatever has removed it may not have waited for the writes. */
@@ -241,8 +236,10 @@ int cluster_fence(const struct cluster_call *call, uint16_t node, struct fault *
 	    check_victim_exists(&operation, node) < 0)
 		return fault->code;
 	wait_for_reconnects(&operation);
-	if (operation_run(&operation, remove_victim) < 0 ||
-	    wait_for_partial_writes(&operation) < 0 || operation_run(&operation, end_writes) < 0 ||
+	if (operation_run(&operation, remove_victim) < 0)
+		return fault->code;
+	wait_for_partial_writes(&operation);
+	if (operation_run(&operation, end_writes) < 0 ||
 	    operation_run(&operation, verify_fence) < 0)
 		return fault->code;
 	return operation_run(&operation, report_fence);

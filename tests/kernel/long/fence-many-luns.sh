@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The actions of fence_pathd on 256 LUNs of LIO finish within 20 s, also if a path has just become
-# silent. The nodes use the engine, because udev needs minutes for so many disks in a guest.
+# silent. A fence has 8 s more for its wait.
+# The nodes use the engine, because udev needs minutes for so many disks in a guest.
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
 lun_count=256 node_list=2=b,3=c
@@ -9,11 +10,12 @@ lun_count=256 node_list=2=b,3=c
 has_all_paths() { [ "$(ctl map list --json | jq '[.maps[] | select(.paths_usable == 2)] | length')" = $lun_count ]; }
 registrations_of() { cat "$lio"/core/fileio_0/*/pr/res_pr_registered_i_pts | grep -c "0xaabbccccbbaa000$1"; } # ID
 timed() { # NAME COMMAND...
-	local from took_ms
+	local from took_ms limit_s=20
+	[[ $1 != "the fence"* ]] || limit_s=28
 	from=$(epoch_ms)
 	check "$1 succeeds" "${@:2}"
 	took_ms=$(($(epoch_ms) - from))
-	at_most "$1 takes at most 20 s ($took_ms ms)" $took_ms 20000
+	at_most "$1 takes at most $limit_s s ($took_ms ms)" $took_ms $((limit_s * 1000))
 }
 with_silent_path() { # NAME COMMAND...
 	fault black on 2

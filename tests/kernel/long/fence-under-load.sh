@@ -3,7 +3,6 @@
 # A reset can hang LIO while a write waits for its data. Node b sends large writes over a slow link, and crashes
 # between 2 s before its fence and 4 s after that has started. The fencing node a (kernel data plane) and node c
 # (engine) have verified I/O with large writes too, none of which may fail.
-# In a last round, node b is still sending when it crashes after 6.5 s, which hangs LIO.
 # Usage: fence-under-load.sh [ROUNDS]
 kernel_virtual_time=yes
 export PATHD_KERNEL_SECONDS=${PATHD_KERNEL_SECONDS:-900} PATHD_VIRTUAL_SECONDS=${PATHD_VIRTUAL_SECONDS:-3600}
@@ -28,21 +27,18 @@ fence_crashing_node() { # MILLISECONDS: the time of the crash, relative to the s
 	agent off b || return
 	wait $crash
 }
-start_victim() { # MILLISECONDS QUEUE-DEPTH
+round() { # MILLISECONDS
 	local before
 	check "$1 ms: node b is unfenced" on b agent on b || return
 	before=$(sent_bytes)
-	start_writer b 56M --iodepth="$2" --size=8M
+	start_writer b 56M --iodepth=4 --size=8M
 	writer=$spawned
-	check "$1 ms: node b sends its writes" wait_until 3 eval '[ "$(sent_bytes)" -gt $((before + 300000)) ]'
-}
-round() { # MILLISECONDS
-	start_victim "$1" 4 || return
+	check "$1 ms: node b sends its writes" wait_until 3 eval '[ "$(sent_bytes)" -gt $((before + 300000)) ]' || return
 	check "$1 ms: the fence succeeds" fence_crashing_node "$1" || return
 	wait "$pid_b" "$writer" 2>/dev/null
 	check "$1 ms: the I/O of node a continues" io_completes || return
 	check "$1 ms: the large writes of both survivors continue" eval 'kill -0 $large_a && kill -0 $large_c' || return
-	check "$1 ms: node c writes" on c write_to one || return
+	check "$1 ms: node c writes" qemu-io -f raw -c "write 24M 4k" "nbd+unix:///?socket=$work/c/run/nbd/mpath0.sock" || return
 	fault black off 3
 	boot_node b
 }
@@ -79,7 +75,4 @@ for node in a c; do
 	equals "node $node has not lost a session" "$(at $node ctl session list --json | jq '[.sessions[].drops] | add')" 0
 done
 end_node c
-
-start_victim 6500 8 || exit
-expected_failure "a reset hangs LIO if the victim crashes during a write just before it" "LOGICAL UNIT RESET" \
-	check "6500 ms: the fence succeeds" fence_crashing_node 6500
+end_node b

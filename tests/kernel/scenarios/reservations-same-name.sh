@@ -19,9 +19,6 @@ refused "the join of node b names the remedy" "node 1 has this host's initiator 
 refused "its unfence fails" "initiator name" 1 on b agent on b
 equals "only node a has a key" "$(nodes_with_keys)" 1
 
-check "node b joins by force" on b pr join "$(lio_wwid one)" --force
-refused "monitor fails on node a" "node 2 has this host's initiator name" 1 agent monitor
-check "node b leaves" on b pr leave --all
 end_node b
 start_node b 2
 on b ctl logout --all --persistent >&2
@@ -32,3 +29,9 @@ check "the fence succeeds" agent off b
 cannot_write "node b cannot write" b one
 check "node a can write" write_to one
 end_node b
+
+start_node c 2 '[initiator]' 'name = iqn.2026-01.org.example:a'
+on c attach
+check "another clone joins by force" on c wait_until 6 pr join "$(lio_wwid one)" --force
+refused "monitor then fails on node a" "node 2 has this host's initiator name" 1 agent monitor
+end_node c
