@@ -12,8 +12,25 @@
 #include "pathd/reservation-key.h"
 #include "pathd/scsi-cdb.h"
 
+#define RETRY_MS 100         /* our choice: the delay before another attempt */
 #define ATTEMPTS_MAX 8       /* our limit: without a delay, after a unit attention or a busy LUN */
 #define PATH_TIMEOUT_MS 2000 /* our limit: a fence does not wait for one path that hangs */
+
+int operation_left_ms(const struct operation *operation)
+{
+	return (int)MAX_OF(operation->deadline_ms - cluster_now_ms(), 1);
+}
+
+bool operation_wait_to_retry(const struct operation *operation, int64_t since_ms)
+{
+	const int64_t end_ms = MIN_OF(since_ms + operation->call->wait_ms, operation->deadline_ms);
+
+	/* An attempt at the deadline would replace the cause with a timeout. */
+	if (cluster_now_ms() + 2 * RETRY_MS >= end_ms)
+		return false;
+	cluster_sleep(RETRY_MS);
+	return true;
+}
 
 /* ---- commands ---- */
 

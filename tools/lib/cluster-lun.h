@@ -44,7 +44,7 @@ struct operation {
 
 typedef int (*lun_step)(struct lun *lun);
 
-/* ---- all LUNs: cluster-operation.c ---- */
+/* ---- all LUNs ---- */
 
 /**
  * operation_start - list the LUNs, and select the maps that @call names, or else all cluster disks.

@@ -12,24 +12,7 @@
 
 #include "cluster-lun.h"
 
-#define RETRY_MS 100       /* our choice: the delay before another attempt */
 #define OTHER_MAPS_MS 5000 /* our limit: a fence does not wait for arrays that it may not need */
-
-int operation_left_ms(const struct operation *operation)
-{
-	return (int)MAX_OF(operation->deadline_ms - cluster_now_ms(), 1);
-}
-
-bool operation_wait_to_retry(const struct operation *operation, int64_t since_ms)
-{
-	const int64_t end_ms = MIN_OF(since_ms + operation->call->wait_ms, operation->deadline_ms);
-
-	/* An attempt at the deadline would replace the cause with a timeout. */
-	if (cluster_now_ms() + 2 * RETRY_MS >= end_ms)
-		return false;
-	cluster_sleep(RETRY_MS);
-	return true;
-}
 
 /* ---- the selection ---- */
 
