@@ -50,7 +50,10 @@ exits "its join is refused because of the foreign keys" 6 c pr join --all
 exits "its unfence is refused too" 6 c pr unfence
 fatal_on_success exits "writes from the other cluster's node fail" 1 c stamps write one 3 40
 check "a new host logs in with the node ID of node a" become_new_host 1
-exits "its join is refused because of the duplicate ID" 6 c pr join --all
+exits "its join is refused because its host name has another ID" 7 c pr join --all
+on c hostname a
+exits "under the name of node a, it is refused because of the duplicate ID" 6 c pr join --all
+on c hostname c
 check "it enables no path" all_are c unregistered 0
 held_by "neither host leaves a registration" a:2 b:2
 check "a new host logs in with node ID 3" become_new_host 3

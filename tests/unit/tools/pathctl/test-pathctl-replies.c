@@ -81,6 +81,11 @@ static void quirk_is_found_only_by_its_whole_name(void **state)
 	{                                                                                       \
 		"\"5e00", "{\"parameters\":{\"status\":0,\"data\":\"00000001000000" data "\"}}" \
 	}
+#define BOTH_KEYS_ONCE                                                                         \
+	{                                                                                      \
+		"!\"5e00", "{\"parameters\":{\"status\":0,\"data\":\"0000000100000010" OWN_KEY \
+			   "aabbccccbbaa0002\"}}"                                              \
+	}
 #define RESERVED                                                                                                        \
 	{                                                                                                               \
 		"\"5e01",                                                                                               \
@@ -149,9 +154,13 @@ static const struct exit_row {
 	  STATUS_DONE,
 	  "\"results\"" },
 	{ { "pr", "fence", "2", "--all" },
-	  { JOINED, KEYS("08" OWN_KEY), RESERVED },
+	  { JOINED, BOTH_KEYS_ONCE, KEYS("08" OWN_KEY), RESERVED, STATUS_OF("\"5f05", "0") },
 	  STATUS_DONE,
 	  "a: node 2 is fenced" },
+	{ { "pr", "fence", "22" },
+	  { JOINED, KEYS("08" OWN_KEY), RESERVED },
+	  STATUS_FAILED,
+	  "node 22 is not in the node list" },
 	{ { "pr", "fence", "2", "--json" },
 	  { JOINED, KEYS("00"), RESERVED },
 	  STATUS_LOST,
