@@ -129,7 +129,7 @@ fence_with_silent_path() { # K
 	begin_fault black "$1"
 	nap 1.1
 	exits "$case: it succeeds" 0 pr fence b
-	at_most "$case: it does not wait for the drop (ms)" "$(elapsed_ms)" 4000
+	at_most "$case: it waits 8 s for LIO, but not for the drop (ms)" "$(elapsed_ms)" 12000
 	equals "$case: the connection is still kept" "$(drops)" "$drops_before"
 	equals "$case: the other node has no key" "$(registrations b one) $(registrations b two)" "0 0"
 	fault black off "$1"

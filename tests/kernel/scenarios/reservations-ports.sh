@@ -72,7 +72,7 @@ check "a write succeeds" wait_until 3 write
 
 # ---- another node has an exclusive access reservation ----
 
-start_node c 3 'type = exclusive-access-registrants'
+node_list=1=a,2=b,3=c start_node c 3 'type = exclusive-access-registrants'
 iqn=$iqn-wide on c attach
 check "node c takes an exclusive access reservation" on c wait_until 3 pr unfence "$(lio_wwid wide)"
 log_in_to "$iqn-wide"

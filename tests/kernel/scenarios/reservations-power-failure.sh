@@ -70,6 +70,7 @@ all_keys() { echo "$(nodes_with_keys a1), $(nodes_with_keys)"; }
 b_stays_out() { # CASE
 	check "$1: node b logs in" on b wait_until 6 eval '[ "$(sessions_up)" = 2 ]'
 	check "$1: node b waits for an unfence" on b wait_until 6 has_states unregistered unregistered
+	check "$1: node b has its exports" wait_until 3 test -S "$work/b/run/nbd/mpath0.sock" -a -S "$work/b/run/nbd/mpath1.sock"
 	cannot_write "$1: node b cannot write" b one
 	equals "$1: only node a has keys" "$(all_keys)" "1, 1"
 }
