@@ -24,7 +24,8 @@
 #define UNUSED_ID 4
 #define SEEDS_PER_SETUP 16 /* they share the result of set_up(), which saves its time */
 #define EVENTS_MAX 24
-#define SETTLE_MS 60000 /* longer than all retry delays and time limits */
+#define LIO_FENCE_MS 9000 /* lets further events follow the end of such a fence */
+#define SETTLE_MS 60000   /* longer than all retry delays and time limits */
 
 struct world world;
 bool is_tracing;
@@ -500,6 +501,8 @@ static void run_schedule(void)
 	for (uint32_t events = 4 + choose(EVENTS_MAX - 3); events > 0; events--) {
 		start_event();
 		run_for(choose(8) ? (int32_t)choose(choose(2) ? 10 : 100) : choose_duration_ms());
+		if (choose(16) == 0)
+			run_for(LIO_FENCE_MS);
 	}
 	world.has_faults = false;
 	settle();
