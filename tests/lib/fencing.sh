@@ -32,6 +32,10 @@ boot_node() { # NODE
 	local directory=$work/$1
 	rm -rf "$directory/run"
 	cat /proc/sys/kernel/random/uuid >"$directory/boot_id"
+	resume_node "$1"
+}
+resume_node() { # NODE: restarts the daemon of a node that boot_node has started, without another boot
+	local directory=$work/$1
 	spawn "$1/pathd.log" unshare --mount sh -c 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"' \
 		"$directory/boot_id" "$scenario_build/pathd/pathd" "${pathd_options[@]}" \
 		--config "$directory/pathd.conf" --run-dir "$directory/run" --state-dir "$directory/state"

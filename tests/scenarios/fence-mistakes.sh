@@ -125,6 +125,22 @@ check "old host: it does not adopt the successor's key" reaches b unregistered 1
 cannot_write "old host: it cannot write" b 11
 end_nodes b
 
+# ---- the same with an old host that was not powered off ----
+
+reboot_node successor
+check "hung host: it has the key" agent successor on b
+end_node successor KILL
+check "hung host: it is fenced" agent a off b
+return_node b
+resume_node successor
+wait_until 3 has_state successor joined 11
+expected_failure "tgt does not show that the entries of a reused ID are those of another host" "joined" \
+	equals "hung host: it does not adopt the key" "$(on successor ctl pr status --json | jq -r '[.reservations[].state] | unique | join(" ")')" fenced
+end_nodes b
+check "hung host: another fence stops both hosts" agent a off b
+reboot_node successor
+check "hung host: it is unfenced after a reboot" agent successor on b
+
 # ---- the successor gets a new ID, but node a keeps its old list ----
 
 check "old list: the successor leaves" on successor pr leave --all

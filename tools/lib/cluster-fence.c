@@ -147,12 +147,12 @@ static int remove_victim(struct lun *lun)
 		return lun->operation->fault->code;
 	if (!lun_may_have_key(lun, lun->operation->victim_key))
 		return 0;
-	/* On such a target, an abort misses commands, and can hang it. */
+	/* On such a target, an abort skips commands, and can hang it. */
 	if (!lun->map.checks_at_execution)
 		result = preempt(lun, SCSI_PR_PREEMPT_AND_ABORT);
 	if (result == -EOPNOTSUPP)
 		return preempt(lun, SCSI_PR_PREEMPT);
-	/* An abort misses the writes that an unreserved LUN has accepted on paths without a key. */
+	/* An abort skips the writes that an unreserved LUN has accepted on paths without a key. */
 	lun->is_aborted = result == 1 && was_reserved;
 	return result;
 }

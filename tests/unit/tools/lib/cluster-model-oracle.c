@@ -56,7 +56,7 @@ static bool must_cover(const struct call *fence, const struct map *map)
 
 /* ---- the known limits ---- */
 
-/* A fence misses a LUN that is not in `luns=`, if its node has no cluster disk or working map for it. */
+/* A fence skips a LUN that is not in `luns=`, if its node has no cluster disk or working map for it. */
 static bool limit_no_working_map(const struct call *fence, const struct map *own)
 {
 	for (const struct path *path = own->paths; path < own->paths + PATHS; path++)
@@ -107,7 +107,7 @@ static bool limit_holder_has_left(const struct array *array)
 }
 
 /*
- * PREEMPT AND ABORT misses a path without a key. That path can have a write from before the LUN was
+ * PREEMPT AND ABORT skips a path without a key. That path can have a write from before the LUN was
  * reserved, or from before the victim began to leave.
  */
 static bool limit_partly_registered(const struct call *fence, const struct map *own)
