@@ -687,8 +687,11 @@ void kernel_hold_on_down(struct plane *plane, struct kernel_session *session)
 
 void kernel_hold_on_up(struct plane *plane, struct kernel_session *session)
 {
-	/* The deleted disks have rejected requests. */
-	if (session->hold.reasons & IO_HOLD_PLAIN_DISK)
+	const uint64_t until_ms = session->hold.plain_until_ms;
+
+	/* The deleted disks have rejected requests, and so have plain disks whose wait has expired. */
+	if ((session->hold.reasons & IO_HOLD_PLAIN_DISK) ||
+	    (until_ms != 0 && now_ms(plane) > until_ms))
 		disks_realloc_requests(plane->disks, &session->port);
 	session->hold.plain_until_ms = 0;
 	remove_reason(session, IO_HOLD_PLAIN_DISK, "the kernel resends the I/O after the login");

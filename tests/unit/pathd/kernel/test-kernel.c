@@ -2203,6 +2203,23 @@ static void login_ends_the_wait_of_a_plain_disk_without_a_release(void **state)
 	assert_state();
 }
 
+/* Without a map, nothing releases the I/O, but the kernel's own timer has rejected it. */
+static void login_reallocates_requests_after_a_plain_disk_has_timed_out(void **state)
+{
+	fixture_find(&fixture);
+	fixture_disk(&fixture, 0, 1, 5, SECTORS);
+	fixture.recovery_timeout_s = 120;
+	assert_int_equal(adopt(1, 1, fixture.nexuses[0].key), 0);
+	fixture_attached(&fixture, 1, 1);
+	fixture_down(&fixture, 1, 1);
+	fixture_up(&fixture, 1, 2);
+	assert_false(fixture.actual.sessions[1].reallocated);
+	fixture_down(&fixture, 1, 2);
+	fixture_run(&fixture, 121000);
+	fixture_up(&fixture, 1, 3);
+	assert_true(fixture.actual.sessions[1].reallocated);
+}
+
 /* The kernel's 120 s must not delay the first extension, which the new map needs after 6 s. */
 static void hold_is_extended_if_an_adopted_session_gets_a_map_during_the_drain(void **state)
 {
@@ -2406,6 +2423,7 @@ int main(void)
 		TEST_ADOPTION(map_io_is_released_when_the_long_timeout_expires),
 		TEST_ADOPTION(long_timeout_does_not_release_io_during_a_write_drain),
 		TEST_WITH_MAP(login_ends_the_wait_of_a_plain_disk_without_a_release),
+		TEST_ADOPTION(login_reallocates_requests_after_a_plain_disk_has_timed_out),
 		TEST_ADOPTION(hold_is_extended_if_an_adopted_session_gets_a_map_during_the_drain),
 		TEST_ADOPTION(restart_in_an_outage_does_not_fail_a_mounted_disk),
 		TEST_ADOPTION(old_writes_are_ignored_if_the_adopted_timeout_is_short),
