@@ -25,7 +25,7 @@ install_data(
   'howto/open-iscsi.md', 'howto/platforms.md', 'howto/virtual-machines.md', 'howto/windows.md',
   'howto/luns.md', 'howto/troubleshooting.md',
   'howto/device-module.md', 'howto/install.md', 'howto/policy.md', 'howto/maintenance.md',
-  'howto/monitoring.md',
+  'howto/many-hosts.md', 'howto/monitoring.md',
   'howto/fence-mpath.md', 'howto/guest-cluster.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd' / 'howto',
 )

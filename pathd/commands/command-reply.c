@@ -22,6 +22,7 @@ static void deliver_parts(struct command *command)
 			.session_id = part->session_id,
 			.unchanged = part->unchanged,
 			.deferred = part->deferred,
+			.warning = part->warning,
 			.fault = part->fault.code < 0 ? &part->fault : NULL,
 		};
 

@@ -37,7 +37,7 @@ int manager_ipsec_remove(struct manager *manager, const char *portal, bool force
  * Skips a portal that has unencrypted sessions. The setting is stored, so that a lost or invalid
  * file never disables the encryption.
  */
-void ipsec_apply_config(struct manager *manager, struct command *reload);
+void ipsec_apply_config(struct manager *manager, struct command *reload, bool dry_run);
 
 /** manager_describe_ipsec - return a new JSON array of IpsecPortal. Keys are never included. */
 struct json_object *manager_describe_ipsec(struct manager *manager);

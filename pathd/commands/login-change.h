@@ -15,6 +15,7 @@ struct planned_session {
 	uint16_t slot;
 	uint64_t login_id;   /* ID of its record; 0: not persistent */
 	bool stored;         /* the command writes its record */
+	bool is_new;         /* it has no record yet */
 	bool expected;       /* see nexus.expected */
 	bool all_portals;    /* see store_login.all_portals */
 	uint32_t session_id; /* existing session, of which only the record changes; 0: create one */
@@ -30,7 +31,7 @@ struct login_change {
 	char spelling[ISCSI_NAME_SIZE]; /* target name as the caller wrote it */
 	struct iscsi_address *portals;  /* empty: all portals of the target */
 	size_t portal_count;
-	struct manager_login_options interfaces; /* only its list of outgoing interfaces is set */
+	struct manager_login_options interfaces; /* only its interfaces and ->file are set */
 	const char *from[LOGIN_INTERFACES_MAX];
 	char from_texts[LOGIN_INTERFACES_MAX][PLANE_INTERFACE_SIZE];
 	uint32_t sessions; /* per portal and interface */
@@ -40,6 +41,7 @@ struct login_change {
 	bool explicit_portals;      /* the user listed the portals explicitly */
 	bool allow_undiscovered;    /* the portals need not be known from discovery */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares the login; "": none */
+	bool is_declaration;        /* it comes from that file, which specifies the whole login */
 	bool resets_omitted;        /* options that the command omits lose their current values */
 	bool persistent;
 	bool only_store;

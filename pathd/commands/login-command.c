@@ -63,6 +63,7 @@ static void start_sessions(struct login_change *change)
 			command_part(change->command, portal, NULL, &fault);
 			continue;
 		}
+		session->has_new_record = wanted->is_new && change->command && !change->file[0];
 		command_join(&session->login_commands, change->command);
 		session_connect(session, false);
 	}
@@ -455,6 +456,7 @@ static void prepare_fallback(const struct login_change *change)
 	copy->portals = NULL;
 	copy->allow_undiscovered = true;
 	copy->interfaces.from = copy->from;
+	copy->interfaces.file = copy->is_declaration ? copy->file : NULL;
 	for (size_t i = 0; i < copy->interfaces.from_count; i++)
 		copy->from[i] = copy->from_texts[i];
 	list_init(&copy->node);
@@ -536,7 +538,9 @@ int manager_login(struct manager *manager, const char *target, const char *const
 	change->allow_undiscovered = options && options->allow_unknown_portals && portal_count > 0;
 	if (options && options->file)
 		snprintf(change->file, sizeof(change->file), "%s", options->file);
-	change->resets_omitted = change->file[0] || (options && options->replace);
+	change->is_declaration = change->file[0];
+	change->interfaces.file = change->is_declaration ? change->file : NULL;
+	change->resets_omitted = options && options->replace;
 	change->omitted_credentials = options_credentials_omitted(options);
 	change->only_store = options && options->persistent_only;
 	change->persistent = options && (options->persistent || options->persistent_only);

@@ -93,7 +93,6 @@ static bool is_at(const struct session *session, const struct iscsi_address *add
 static void add_existing(struct login_interfaces *interfaces, const struct target *target,
 			 const struct iscsi_address *address)
 {
-	const struct portal *portal = portal_find(target->manager, address);
 	const struct login_record *record;
 	const struct session *session;
 
@@ -103,8 +102,6 @@ static void add_existing(struct login_interfaces *interfaces, const struct targe
 	list_for_each(session, &target->sessions, of_target)
 		if (is_at(session, address))
 			add(interfaces, session->identity.from);
-	if (interfaces->count == 0)
-		add(interfaces, portal ? portal->from : "");
 }
 
 /*
@@ -126,18 +123,21 @@ void login_interfaces_find(const struct target *target, const struct iscsi_addre
 			   const struct manager_login_options *options,
 			   struct login_interfaces *out)
 {
+	const struct portal *portal = portal_find(target->manager, address);
 	const char *zone = strchr(address->host, '%');
 
 	out->count = 0;
-	if (!options || options->from_count == 0)
+	for (size_t i = 0; options && i < options->from_count; i++) {
+		if (is_all(options->from[i]))
+			add_on_link(out, target->manager, address);
+		else
+			add(out, options->from[i]);
+	}
+	/* A command keeps the bindings that it omits, but a file specifies the whole login. */
+	if (out->count == 0 && !(options && options->file))
 		add_existing(out, target, address);
-	else
-		for (size_t i = 0; i < options->from_count; i++) {
-			if (is_all(options->from[i]))
-				add_on_link(out, target->manager, address);
-			else
-				add(out, options->from[i]);
-		}
+	if (out->count == 0)
+		add(out, portal ? portal->from : "");
 	if (zone)
 		restrict_to_zone(out, zone + 1);
 }

@@ -109,10 +109,7 @@ static void resolve_credentials(const struct target *target, const struct iscsi_
 	requested->from_target = inherited.from_target & STORE_FROM_AUTH;
 }
 
-/*
- * Returns the mask of options to reset. A command normally keeps the options that it omits, but a
- * configuration file specifies all of them.
- */
+/* Returns the mask of options to reset. A command normally keeps the options that it omits. */
 static uint32_t options_to_reset(const struct login_change *change,
 				 const struct store_options *options)
 {
@@ -157,7 +154,11 @@ static void plan_new_session(struct login_change *change, struct target *target,
 	record = login_record_at(target, wanted->slot);
 	wanted->expected = change->explicit_portals || (record && record->expected);
 	wanted->all_portals = covers_all_portals(change, target, wanted->slot, false);
-	if (record) {
+	if (record && change->is_declaration) {
+		options_for_declaration(target, address, options, record->options,
+					&wanted->options);
+		wanted->login_id = record->id;
+	} else if (record) {
 		struct store_options requested;
 
 		resolve_credentials(target, address, options, &requested);
@@ -175,6 +176,7 @@ static void plan_new_session(struct login_change *change, struct target *target,
 	} else {
 		memcpy(&wanted->options, options, sizeof(*options));
 		target_options(target, address, &wanted->options);
+		wanted->is_new = true;
 		change->modifies_records = true;
 	}
 	if (*options->iface_name)
@@ -224,24 +226,41 @@ static bool must_store_login(const struct login_change *change, const struct ses
 	return alters_login || sets_owner(change, session);
 }
 
+/* Applies the options of @change to @session. Returns whether that has changed them. */
+static bool change_options(const struct login_change *change, struct session *session,
+			   bool restarts)
+{
+	const struct iscsi_address *address = &session->identity.address;
+	const uint32_t dropped = options_to_reset(change, session->options);
+	struct store_options requested, declared;
+
+	if (change->is_declaration) {
+		options_for_declaration(session->target, address, &change->explicit_options,
+					session->options, &declared);
+		options_for_session(session->target, address, &declared, &requested);
+		session_replace_options(session, &requested);
+		return true;
+	}
+	resolve_credentials(session->target, address, &change->explicit_options, &requested);
+	options_amend(&requested.credentials, change->omitted_credentials,
+		      &session->options->credentials);
+	if (dropped == 0 && options_contain(change->manager, session->options, &requested) &&
+	    !restarts)
+		return false;
+	session_change_options(session, &requested, dropped);
+	return true;
+}
+
 static void update_existing_session(struct login_change *change, struct session *session,
-				    const char *from, const struct store_options *options)
+				    const char *from)
 {
 	const bool binds = *from && !*session->identity.from;
 	const bool becomes_awaited = change->explicit_portals && !session->nexus.expected;
-	const uint32_t dropped = options_to_reset(change, session->options);
 	const bool all_portals = covers_all_portals(change, session->target, session->identity.slot,
 						    session->identity.all_portals);
 	const bool rescopes = all_portals != session->identity.all_portals;
-	struct store_options requested;
-	bool changes, alters_login;
+	bool changes;
 
-	resolve_credentials(session->target, &session->identity.address, options, &requested);
-	options_amend(&requested.credentials, change->omitted_credentials,
-		      &session->options->credentials);
-	changes = dropped != 0 || !options_contain(change->manager, session->options, &requested) ||
-		  (binds && session->nexus.number == 0);
-	alters_login = changes || binds || rescopes || becomes_awaited;
 	if (!session->nexus.wanted && !change->only_store)
 		session_cancel_removal(session);
 	session->nexus.expected |= becomes_awaited;
@@ -249,11 +268,10 @@ static void update_existing_session(struct login_change *change, struct session 
 	session_note_auth(session);
 	if (binds)
 		session_set_interface(session, from);
-	if (changes)
-		session_change_options(session, &requested, dropped);
+	changes = change_options(change, session, binds && session->nexus.number == 0);
 	if ((binds || rescopes) && session->kept_for_boot)
 		login_keep_for_boot(session);
-	if (must_store_login(change, session, alters_login))
+	if (must_store_login(change, session, changes || binds || rescopes || becomes_awaited))
 		plan_record_update(change, session);
 	if (!change->only_store)
 		join_or_report_login(session, changes || binds, change->command);
@@ -277,7 +295,7 @@ static void plan_interface(struct login_change *change, struct target *target,
 		if (more && (!existing || change->file[0]))
 			break;
 		if (existing)
-			update_existing_session(change, existing, from, &change->explicit_options);
+			update_existing_session(change, existing, from);
 		else
 			plan_new_session(change, target, address, from, &change->explicit_options);
 	}

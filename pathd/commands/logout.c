@@ -17,9 +17,8 @@
 #include "base/cleanup.h"
 #include "base/near.h"
 #include "pathd/cause.h"
-#include "sessions/stale-records.h"
 #include "internal.h"
-#include "core/removed.h"
+#include "required-disks.h"
 #include "host/udev-queue.h"
 #include "maps/identity/identity.h"
 #include "maps/in-use.h"
@@ -154,19 +153,51 @@ static int check_unscanned_sessions(const struct manager *manager,
 				    const struct manager_session_selector *which,
 				    struct fault *fault)
 {
-	const struct map_record *record;
+	const struct session *session;
+
+	list_for_each(session, &manager->sessions->all, node) {
+		const char *volume;
+
+		if (session->nexus.presence.state == NEXUS_KNOWN ||
+		    !will_log_out(&session->nexus, which))
+			continue;
+		volume = target_awaited_volume(session->target, login_has_succeeded(session));
+		if (volume)
+			return fault_set_cause(fault, CAUSE_LOGIN_IN_USE, -EBUSY,
+					       "%s may be needed, and may depend on this session, "
+					       "whose LUNs have not been scanned yet",
+					       volume);
+	}
+	return 0;
+}
+
+/* Returns -EBUSY if the logout would affect a required volume or a cluster disk, even an idle one. */
+static int check_required(const struct manager *manager,
+			  const struct manager_session_selector *which, struct fault *fault)
+{
 	const struct nexus *nexus;
+	const struct path *path;
 
 	list_for_each(nexus, &manager->maps->nexuses, node) {
-		if (nexus->presence.state == NEXUS_KNOWN || !will_log_out(nexus, which))
+		if (!will_log_out(nexus, which))
 			continue;
-		list_for_each(record, &manager->maps->records, node)
-			if (!record->map && map_record_has_target(record, nexus_array_name(nexus)))
+		list_for_each(path, &nexus->paths, node) {
+			const struct map *map = path->map;
+			const char *wwid = path->dsm.lun.identity.wwid;
+
+			if (map && map_record_is_essential(map->record) &&
+			    affects_users(map, which))
+				return fault_set_cause(fault, CAUSE_LOGIN_IN_USE, -EBUSY,
+						       "map %s is %s, and needs this session",
+						       map->record->stored.name,
+						       map_record_is_required(map->record)
+							       ? "required"
+							       : "a cluster disk");
+			if (!map && required_disks_have(manager, wwid))
 				return fault_set_cause(
 					fault, CAUSE_LOGIN_IN_USE, -EBUSY,
-					"map %s may be in use, and may depend on this session, "
-					"whose LUNs have not been scanned yet",
-					record->stored.name);
+					"the disk %s is required, and needs this session", wwid);
+		}
 	}
 	return 0;
 }
@@ -272,7 +303,6 @@ static void log_out(struct manager *manager, const struct manager_session_select
 					     "logout already in progress", session->nexus.id, NULL);
 		else
 			session->logout_command = command_hold(command);
-		removed_note(manager, "session at", session->identity.portal);
 		if (force)
 			session_remove(session);
 		else
@@ -487,6 +517,9 @@ static void on_poll(struct command_wait *wait)
 	struct fault fault = { 0 };
 	int code = check_users(manager, &logout->which, &fault);
 
+	/* Another logout may have removed the other paths meanwhile. */
+	if (code == 0 && logout->which.keep_required)
+		code = check_required(manager, &logout->which, &fault);
 	if (code == 0 || (last && logout->which.all))
 		code = check_disks(manager, &logout->which, logout->wait.begun_ms, &fault);
 	if (code == -EAGAIN ? !command_wait_expired(wait) : code < 0 && !last) {
@@ -530,7 +563,7 @@ static void wait_for_users(struct manager *manager, const struct manager_session
 
 static const char *selector_name(const struct manager_session_selector *which)
 {
-	return which->target ? which->target : which->all ? "all" : "session";
+	return which->target ?: which->portal ?: which->all ? "all" : "session";
 }
 
 static const char *closest_target_name(const struct manager *manager, const char *name)
@@ -550,56 +583,27 @@ static const char *closest_target_name(const struct manager *manager, const char
 	return best;
 }
 
-/*
- * Rejects an unknown target name. If a mistyped logout reported success, the administrator might
- * power off an array that is still in use and lose data.
- */
-static int check_name(struct manager *manager, const char *name, struct fault *fault)
+/* Replies to a logout that selects no session. An unknown target name may be a typo. */
+static int reply_no_session(struct manager *manager, const struct manager_session_selector *which,
+			    const struct manager_reply *reply, struct fault *fault)
 {
-	char folded[ISCSI_NAME_SIZE];
-	const char *near;
-
-	if (iscsi_name_normalize(name, folded, fault) < 0)
-		return fault->code;
-	if (target_find(manager, folded) || target_had_session(manager, folded))
-		return 0;
-	near = closest_target_name(manager, folded);
-	return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOENT,
-			       "pathd has no record of target %s%s%s", folded,
-			       near ? "; did you mean " : "", near ? near : "");
-}
-
-static bool knows_portal(const struct manager *manager, const struct iscsi_address *address)
-{
-	const struct target *target;
-
-	list_for_each(target, &manager->discovery->targets, node)
-		if (target_address(target, address))
-			return true;
-	return false;
-}
-
-/* Replies to a logout from a portal that has no session. */
-static int reply_no_portal_session(struct manager *manager,
-				   const struct manager_session_selector *which,
-				   const struct manager_reply *reply, struct fault *fault)
-{
-	char name[ISCSI_ADDRESS_TEXT_SIZE];
-	struct removed_suggestions others = { 0 };
+	char folded[ISCSI_NAME_SIZE], why[ISCSI_NAME_SIZE + 64] = "not logged in";
 	struct iscsi_address address;
-	const struct session *session;
 
-	if (iscsi_address_parse(which->portal, &address, fault) < 0)
-		return -EINVAL;
-	iscsi_address_format(&address, false, name);
-	if (knows_portal(manager, &address)) {
-		command_reply_unchanged(manager, reply, name, "not logged in");
-		return 0;
+	if (which->has_session && !nexus_id_is_known(manager, which->session_id))
+		return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOENT,
+				       "session %u not found", which->session_id);
+	if ((which->target && iscsi_name_normalize(which->target, folded, fault) < 0) ||
+	    (which->portal && iscsi_address_parse(which->portal, &address, fault) < 0))
+		return fault->code;
+	if (which->target && !target_find(manager, folded)) {
+		const char *near = closest_target_name(manager, folded);
+
+		snprintf(why, sizeof(why), "not logged in; the target is unknown%s%s",
+			 near ? "; did you mean " : "", near ?: "");
 	}
-	list_for_each(session, &manager->sessions->all, node)
-		removed_suggest(&others, session->identity.portal);
-	return removed_reply(manager, reply, "session at", name, &others, CAUSE_SESSION_NOT_FOUND,
-			     fault);
+	command_reply_unchanged(manager, reply, selector_name(which), why);
+	return 0;
 }
 
 int manager_logout(struct manager *manager, const struct manager_session_selector *which,
@@ -614,19 +618,12 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 	if (which->all && !which->dry_run && run_state_host_is_stopping(manager->setup.run_state))
 		no_path_end_for_shutdown(manager);
 	code = check_logout(manager, which, fault);
-	if (code == -ENOENT && which->target && check_name(manager, which->target, fault) < 0)
-		return fault->code;
-	if (code == -ENOENT && which->has_session && !nexus_id_is_known(manager, which->session_id))
-		return fault_set_cause(fault, CAUSE_SESSION_NOT_FOUND, -ENOENT,
-				       "session %u not found", which->session_id);
-	if (code == -ENOENT && which->portal)
-		return reply_no_portal_session(manager, which, reply, fault);
-	if (code == -ENOENT) {
-		command_reply_unchanged(manager, reply, selector_name(which), "not logged in");
-		return 0;
-	}
+	if (code == -ENOENT)
+		return reply_no_session(manager, which, reply, fault);
 	if (code == 0 && which->keep_used_paths)
 		code = check_unscanned_sessions(manager, which, fault);
+	if (code == 0 && which->keep_required)
+		code = check_required(manager, which, fault);
 	if (code < 0)
 		return code;
 	command = command_new(manager, reply);

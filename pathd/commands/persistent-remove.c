@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "core/removed.h"
+#include "pathd/cause.h"
 #include "host/interface.h"
 #include "sessions/stale-records.h"
 #include "util/memory.h"
@@ -29,14 +29,6 @@ static bool matches(const struct removal *removal, const struct login_record *re
 	       (!removal->has_address ||
 		iscsi_address_equal(&record->address, &removal->address)) &&
 	       (!removal->has_from || interface_same_or_unset(record->from, removal->from));
-}
-
-static void note_removed(const struct login_record *record, const char *portal)
-{
-	char name[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 8];
-
-	snprintf(name, sizeof(name), "%s at %s", record->target->name, portal);
-	removed_note(record->target->manager, "stored login to", name);
 }
 
 static struct session *find_session(const struct login_record *record)
@@ -78,7 +70,6 @@ static void apply(const struct command_change *change)
 			continue;
 		iscsi_address_format(&record->address, false, portal);
 		command_part(change->command, portal, "removed", NULL);
-		note_removed(record, portal);
 		session = find_session(record);
 		if (session)
 			release_session(session);
@@ -113,29 +104,16 @@ static void submit(struct manager *manager, const struct removal *removal, size_
 }
 
 static int reply_not_found(struct manager *manager, const struct removal *removal,
-			   const struct manager_reply *reply, struct fault *fault)
+			   const struct manager_reply *reply)
 {
-	const struct target *target = target_find(manager, removal->target_name);
-	char name[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 8],
-		portal[ISCSI_ADDRESS_TEXT_SIZE] = "";
-	struct removed_suggestions others = { 0 };
-	const struct login_record *record;
+	char name[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 8];
+	char portal[ISCSI_ADDRESS_TEXT_SIZE] = "";
 
 	if (removal->has_address)
 		iscsi_address_format(&removal->address, false, portal);
 	snprintf(name, sizeof(name), "%s%s%s", removal->target_name, *portal ? " at " : "", portal);
-	/* It is not an error if a known target or portal has no stored login. */
-	if (removal->has_address ? target && target_address(target, &removal->address)
-				 : target || target_had_session(manager, removal->target_name)) {
-		command_reply_unchanged(manager, reply, name, "no stored login");
-		return 0;
-	}
-	list_for_each(record, &manager->sessions->login_records, node) {
-		iscsi_address_format(&record->address, false, portal);
-		removed_suggest(&others, removal->has_address ? portal : record->target->name);
-	}
-	return removed_reply(manager, reply, "stored login to", name, &others,
-			     CAUSE_TARGET_NOT_FOUND, fault);
+	command_reply_unchanged(manager, reply, name, "no stored login");
+	return 0;
 }
 
 int manager_persistent_remove(struct manager *manager, const char *target, const char *portal,
@@ -161,7 +139,7 @@ int manager_persistent_remove(struct manager *manager, const char *target, const
 		count++;
 	}
 	if (count == 0)
-		return reply_not_found(manager, &removal, reply, fault);
+		return reply_not_found(manager, &removal, reply);
 	submit(manager, &removal, count, reply);
 	return 0;
 }
@@ -210,8 +188,11 @@ int manager_persistent_acknowledge(struct manager *manager, const char *target, 
 		return code;
 	list_for_each(record, &manager->sessions->login_records, node)
 		selected += matches(&selection, record);
+	if (selected == 0 && !target_find(manager, selection.target_name))
+		return fault_set_cause(fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
+				       "target %s not found", selection.target_name);
 	if (selected == 0)
-		return reply_not_found(manager, &selection, reply, fault);
+		return reply_not_found(manager, &selection, reply);
 	changes = memory_new_array(selected, sizeof(*changes));
 	list_for_each(record, &manager->sessions->login_records, node)
 		if (can_acknowledge(&selection, record)) {

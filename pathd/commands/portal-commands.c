@@ -169,7 +169,6 @@ static void apply_removal(const struct command_change *change)
 
 	if (!portal)
 		return;
-	removed_note(change->manager, noun(portal->isns), portal->name);
 	if (portal->isns)
 		isns_server_deregister(portal);
 	portal_free(portal);
@@ -216,9 +215,9 @@ static int remove_by_name(struct manager *manager, const char *text, bool isns,
 	list_for_each(portal, &manager->discovery->portals, node)
 		if (is_kind(portal, isns))
 			removed_suggest(&others, portal->name);
-	return removed_reply(manager, reply, noun(isns),
-			     iscsi_address_format(&address, false, name), &others,
-			     not_found_cause(isns), fault);
+	removed_reply_absent(manager, reply, noun(isns),
+			     iscsi_address_format(&address, false, name), &others);
+	return 0;
 }
 
 int manager_portal_remove(struct manager *manager, const char *portal,

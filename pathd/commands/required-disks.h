@@ -38,3 +38,10 @@ struct json_object *required_disk_describe(const struct manager *manager, const 
  * Prefers a path that is ready.
  */
 const struct path *required_disk_path(const struct manager *manager, const char *wwid);
+
+/**
+ * Returns the name of a missing volume that may need a login to @target, or NULL. That is a required
+ * volume, a cluster disk, or a map that may have users from before the daemon's start.
+ * @was_connected: the login has succeeded during this boot
+ */
+const char *target_awaited_volume(const struct target *target, bool was_connected);

@@ -189,28 +189,28 @@ static void apply_removal(const struct command_change *change)
 
 	if (!instance)
 		return;
-	removed_note(change->manager, "target", target->name);
 	target_instance_free(instance);
 	target_free_if_unused(target);
 }
 
 /* Replies to the removal of a target that has no static entry. */
 static int reply_not_found(struct manager *manager, const char *name,
-			   const struct manager_reply *reply, struct fault *fault)
+			   const struct manager_reply *reply)
 {
 	struct removed_suggestions others = { 0 };
 	struct target *target = target_find(manager, name);
 
-	if (target && !target_is_hidden(target) && !was_removed_earlier(manager, "target", name))
-		return fault_set_cause(fault, CAUSE_TARGET_NOT_FOUND, -ENOENT,
-				       "%s was not added manually; log out, or remove its portal "
-				       "or iSNS server instead",
-				       name);
+	if (target && !target_is_hidden(target)) {
+		command_reply_unchanged(manager, reply, name,
+					"the target was not added manually; log out, or remove its "
+					"portal or iSNS server instead");
+		return 0;
+	}
 	list_for_each(target, &manager->discovery->targets, node)
 		if (static_instance(target))
 			removed_suggest(&others, target->name);
-	return removed_reply(manager, reply, "target", name, &others, CAUSE_TARGET_NOT_FOUND,
-			     fault);
+	removed_reply_absent(manager, reply, "target", name, &others);
+	return 0;
 }
 
 int manager_target_remove(struct manager *manager, const char *target,
@@ -227,7 +227,7 @@ int manager_target_remove(struct manager *manager, const char *target,
 		return code;
 	found = target_find(manager, removal.target.name);
 	if (!found || !static_instance(found))
-		return reply_not_found(manager, removal.target.name, reply, fault);
+		return reply_not_found(manager, removal.target.name, reply);
 	command_store(manager, reply, &change);
 	return 0;
 }

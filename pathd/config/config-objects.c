@@ -25,7 +25,7 @@ static const struct {
 	{ "lun ", CONFIG_OBJECT_LUN },       { "ipsec ", CONFIG_OBJECT_IPSEC },
 };
 
-static const char *kind_name(enum config_object_kind kind)
+const char *config_object_kind_name(enum config_object_kind kind)
 {
 	switch (kind) {
 	case CONFIG_OBJECT_PORTAL:
@@ -66,10 +66,24 @@ bool config_object_is_login(const char *section)
 const struct config_object *config_objects_find(const struct config_objects *config_objects,
 						enum config_object_kind kind, const char *name)
 {
-	for (size_t i = 0; i < config_objects->count; i++)
+	for (size_t i = 0; config_objects && i < config_objects->count; i++)
 		if (config_objects->all[i].kind == kind &&
 		    strcmp(config_objects->all[i].name, name) == 0)
 			return &config_objects->all[i];
+	return NULL;
+}
+
+const struct config_object *config_object_next(const struct config *config,
+					       enum config_object_kind kind,
+					       const struct config_object *after)
+{
+	const struct config_objects *objects = config->config_objects;
+
+	if (!objects)
+		return NULL;
+	for (size_t i = after ? (size_t)(after - objects->all) + 1 : 0; i < objects->count; i++)
+		if (objects->all[i].kind == kind)
+			return &objects->all[i];
 	return NULL;
 }
 
@@ -99,6 +113,7 @@ static void clear(struct config_object *declared)
 {
 	free(declared->login.portals);
 	free(declared->login.from);
+	free(declared->map.paths);
 }
 
 void config_objects_keep_only(struct config_objects *config_objects, enum config_object_kind kind)
@@ -249,12 +264,13 @@ int config_objects_add(struct config_objects *config_objects, const char *sectio
 	section += strlen(sections[i].prefix);
 	section += strspn(section, " \t");
 	if (parse_name(declared, section, fault) < 0)
-		return fault_prefix(fault, "[%s %.60s]", kind_name(declared->kind), section);
+		return fault_prefix(fault, "[%s %.60s]", config_object_kind_name(declared->kind),
+				    section);
 	other = config_objects_find(config_objects, declared->kind, declared->name);
 	if (other)
 		return fault_set(fault, -EEXIST, "[%s %s]: already declared in %s:%u",
-				 kind_name(declared->kind), declared->name, other->file,
-				 other->line);
+				 config_object_kind_name(declared->kind), declared->name,
+				 other->file, other->line);
 	config_objects->count++;
 	return 0;
 }
@@ -352,8 +368,8 @@ static int unknown_option(const struct config_object *declared, const char *key,
 			 "%s: unknown option in [%s %.60s]; valid options: %sfrom, user, "
 			 "secret-file, one-way, target-user, target-secret-file, and the "
 			 "login options in pathd.conf(5)",
-			 key, kind_name(declared->kind), declared->name,
-			 declared->kind == CONFIG_OBJECT_LOGIN ? "portal, sessions, " : "");
+			 key, config_object_kind_name(declared->kind), declared->name,
+			 declared->kind == CONFIG_OBJECT_LOGIN ? "portal, sessions, " : "login, ");
 }
 
 static int set_login(struct config_object *declared, const char *key, const char *value,
@@ -383,6 +399,12 @@ static int set_login(struct config_object *declared, const char *key, const char
 		return set_flag(key, value, &login->one_way, fault);
 	if (declared->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "portal") == 0)
 		return add_portal(login, value, fault);
+	if (declared->kind == CONFIG_OBJECT_PORTAL && strcmp(key, "login") == 0) {
+		if (strcmp(value, "all") != 0 && strcmp(value, "none") != 0)
+			return fault_set(fault, -EINVAL, "login=%.60s: must be all or none", value);
+		login->all_targets = *value == 'a';
+		return 0;
+	}
 	if (strcmp(key, "from") == 0)
 		return add_from(login, value, fault);
 	if (declared->kind == CONFIG_OBJECT_LOGIN && strcmp(key, sessions.option) == 0) {
@@ -428,18 +450,96 @@ void config_object_apply_overrides(const struct config_object_map *map, struct c
 	}
 }
 
-bool config_object_same_overrides(const struct config_object_map *a,
-				  const struct config_object_map *b)
+const struct config_object_path *config_object_find_path(const struct config_object_map *map,
+							 const struct iscsi_address *portal)
 {
-	struct config_map of_a, of_b;
+	for (size_t i = 0; i < map->path_count; i++)
+		if (iscsi_address_equal(&map->paths[i].portal, portal))
+			return &map->paths[i];
+	return NULL;
+}
 
-	if (!a || !b)
-		return (a ? a->overrides : 0) == (b ? b->overrides : 0);
-	memset(&of_a, 0, sizeof(of_a));
-	memset(&of_b, 0, sizeof(of_b));
-	config_object_apply_overrides(a, &of_a);
-	config_object_apply_overrides(b, &of_b);
-	return a->overrides == b->overrides && memcmp(&of_a, &of_b, sizeof(of_a)) == 0;
+bool config_object_same_settings(const struct config_object_map *a,
+				 const struct config_object_map *b)
+{
+	static const struct config_object_map none = { .config.no_path = CONFIG_NO_PATH_DEFAULT };
+
+	a = a ?: &none;
+	b = b ?: &none;
+	if (a->excluded != b->excluded || a->required != b->required ||
+	    a->specified != b->specified || a->overrides != b->overrides ||
+	    a->path_count != b->path_count)
+		return false;
+	for (size_t i = 0; i < a->path_count; i++) {
+		const struct config_object_path *own = &a->paths[i];
+		const struct config_object_path *other = config_object_find_path(b, &own->portal);
+
+		if (!other || own->role != other->role || own->preferred != other->preferred ||
+		    own->weight != other->weight)
+			return false;
+	}
+	for (const struct option *option = option_first_of_map();
+	     option < option_table + option_count && strcmp(option->section, "map") == 0;
+	     option++) {
+		const size_t at = option->offset - offsetof(struct config, map);
+
+		if (memcmp((const char *)&a->config + at, (const char *)&b->config + at,
+			   option->size) != 0)
+			return false;
+	}
+	return true;
+}
+
+/* Handles `preferred`, `primary` and `standby`, which name a portal, and `weight = PORTAL=N`. */
+static int set_path(struct config_object_map *map, const char *key, const char *value,
+		    struct fault *fault)
+{
+	static const struct login_option weight = { .option = "weight",
+						    .max = POLICY_WEIGHT_NEVER };
+	const bool is_weight = strcmp(key, "weight") == 0;
+	const size_t length = is_weight ? strcspn(value, "=") : strlen(value);
+	const struct config_object_path *known;
+	struct config_object_path path = { 0 };
+	struct login_values number = { 0 };
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	size_t index;
+
+	if (is_weight && !value[length])
+		return fault_set(fault, -EINVAL, "weight=%.60s: must be PORTAL=N", value);
+	if (is_weight && set_value(&number, &weight, value + length + 1, fault) < 0)
+		return fault->code;
+	snprintf(portal, sizeof(portal), "%.*s", (int)length, value);
+	if (iscsi_address_parse(portal, &path.portal, fault) < 0)
+		return fault_prefix(fault, "%s=%.60s", key, value);
+	known = config_object_find_path(map, &path.portal);
+	index = known ? (size_t)(known - map->paths) : map->path_count;
+	if (known)
+		path = *known;
+	if (is_weight)
+		path.weight = number.values[0];
+	else if (strcmp(key, "preferred") == 0)
+		path.preferred = true;
+	else
+		path.role = *key == 'p' ? POLICY_ROLE_PRIMARY : POLICY_ROLE_STANDBY;
+	if (path.preferred && path.role == POLICY_ROLE_STANDBY)
+		return fault_set(fault, -EINVAL, "%s=%.60s: a standby path cannot be preferred",
+				 key, value);
+	for (size_t i = 0; i < map->path_count; i++)
+		if (i != index && path.preferred && map->paths[i].preferred)
+			return fault_set(fault, -EINVAL,
+					 "preferred=%.60s: only one portal can be preferred",
+					 value);
+	if (!known) {
+		struct config_object_path *grown = reallocarray(map->paths, index + 1,
+								sizeof(*grown));
+
+		if (!grown)
+			return fault_set(fault, -ENOMEM, "out of memory");
+		map->paths = grown;
+		map->path_count++;
+	}
+	map->paths[index] = path;
+	return 0;
 }
 
 static int set_map_option(struct config_object_map *map, const char *key, const char *value,
@@ -478,14 +578,22 @@ static int set_map(struct config_object *declared, const char *key, const char *
 				value, sizeof(map->name) - 1);
 		return set_text(key, value, map->name, sizeof(map->name), fault);
 	}
-	if (strcmp(key, "use") == 0) {
-		bool use = true;
+	if (strcmp(key, "use") == 0 || strcmp(key, "required") == 0) {
+		bool use = !map->excluded, required = map->required;
 
-		if (set_flag(key, value, &use, fault) < 0)
+		if (set_flag(key, value, *key == 'u' ? &use : &required, fault) < 0)
 			return fault->code;
+		if (required && !use)
+			return fault_set(fault, -EINVAL,
+					 "%s=%s: a map with use = no cannot be required", key,
+					 value);
 		map->excluded = !use;
+		map->required = required;
 		return 0;
 	}
+	if (strcmp(key, "preferred") == 0 || strcmp(key, "primary") == 0 ||
+	    strcmp(key, "standby") == 0 || strcmp(key, "weight") == 0)
+		return set_path(map, key, value, fault);
 	for (size_t i = 0; i < ARRAY_SIZE(keys); i++)
 		if (strcmp(keys[i].key, key) == 0) {
 			specified |= keys[i].field;
@@ -540,8 +648,9 @@ static int fail(const struct config_object *declared, struct fault *fault)
 {
 	struct fault original = *fault;
 
-	return fault_set(fault, original.code, "[%s %s]: %.300s, %s:%u", kind_name(declared->kind),
-			 declared->name, original.text, declared->file, declared->line);
+	return fault_set(fault, original.code, "[%s %s]: %.300s, %s:%u",
+			 config_object_kind_name(declared->kind), declared->name, original.text,
+			 declared->file, declared->line);
 }
 
 int config_object_check_chap(const struct config_object *declared, struct fault *fault)

@@ -40,6 +40,7 @@ struct config_object_login {
 	struct secret_sealed secret; /* set by config_objects_read_secrets() */
 	struct secret_sealed target_secret;
 	bool one_way;      /* do not authenticate the target, whatever the global setting */
+	bool all_targets;  /* [portal]: log in to each target that it reports */
 	uint32_t sessions; /* per portal; 0 means 1 */
 	struct iscsi_address *portals; /* owned; empty: all portals of the target */
 	size_t portal_count;
@@ -48,13 +49,24 @@ struct config_object_login {
 	size_t from_count;
 };
 
+/** The settings of a map's paths through one portal. */
+struct config_object_path {
+	struct iscsi_address portal;
+	enum policy_role role;
+	bool preferred;
+	uint32_t weight;
+};
+
 /** Options of a [map] section. Unspecified ones keep their global value or that set by command. */
 struct config_object_map {
 	char name[PLANE_NAME_MAX]; /* "": not specified */
 	bool excluded;             /* create no map for this LUN */
+	bool required;             /* as with `pathctl require add` */
 	unsigned int specified;    /* mask of store_map_field */
 	unsigned int overrides;    /* mask of other options; see config_object_apply_overrides() */
 	struct config_map config;  /* only the specified members are valid */
+	struct config_object_path *paths; /* owned; any entry replaces all settings by commands */
+	size_t path_count;
 };
 
 struct config_object {
@@ -112,7 +124,7 @@ int config_objects_drop_shared_name(struct config_objects *config_objects, size_
 int config_objects_read_secrets(struct config_objects *config_objects, const struct secret_key *key,
 				unsigned int exceptions, struct fault *fault);
 
-/** config_objects_find - look up an object by kind and name. NULL: not found. */
+/** config_objects_find - look up an object by kind and name. NULL: not found, or no objects. */
 const struct config_object *config_objects_find(const struct config_objects *config_objects,
 						enum config_object_kind kind, const char *name);
 
@@ -130,9 +142,30 @@ bool config_objects_has_map_name(const struct config_objects *config_objects, co
 /** config_object_apply_overrides - override the options in @config with those that @map specifies. */
 void config_object_apply_overrides(const struct config_object_map *map, struct config_map *config);
 
-/** config_object_same_overrides - return whether both have the same overrides. NULL has none. */
-bool config_object_same_overrides(const struct config_object_map *a,
-				  const struct config_object_map *b);
+/** config_object_same_settings - compare two maps, except for their names. NULL has no settings. */
+bool config_object_same_settings(const struct config_object_map *a,
+				 const struct config_object_map *b);
+
+/** config_object_find_path - return the settings for the paths through @portal, or NULL. */
+const struct config_object_path *config_object_find_path(const struct config_object_map *map,
+							 const struct iscsi_address *portal);
+
+/** config_object_has_secrets - return whether @declared needs no secret, or its files were read. */
+static inline bool config_object_has_secrets(const struct config_object *declared)
+{
+	return !declared->login.secret_file[0] || declared->login.secret.length > 0;
+}
+
+/** config_object_kind_name - return the first word of the section header, such as "map". */
+const char *config_object_kind_name(enum config_object_kind kind);
+
+/** Iterates over the sections of @wanted kind in @config, which need not have any. */
+#define config_for_each_object(object, config, wanted)                                      \
+	for (const struct config_object *object = config_object_next(config, wanted, NULL); \
+	     object; object = config_object_next(config, wanted, object))
+const struct config_object *config_object_next(const struct config *config,
+					       enum config_object_kind kind,
+					       const struct config_object *after);
 
 /** config_objects_keep_only - remove all objects that are not of @kind. */
 void config_objects_keep_only(struct config_objects *config_objects, enum config_object_kind kind);

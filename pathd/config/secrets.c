@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/cleanup.h"
 #include "base/fault.h"
 #include "base/hex.h"
@@ -135,6 +136,21 @@ int secret_read_fd(int fd, unsigned int exceptions, struct secret *out, struct f
 	return result;
 }
 
+/* ProtectHome= and PrivateTmp= of pathd.service make a file there look missing or forbidden. */
+static int fail_to_open(const char *path, int error, struct fault *fault)
+{
+	static const char *const hidden[] = { "/root/", "/home/", "/run/user/", "/tmp/",
+					      "/var/tmp/" };
+
+	for (size_t i = 0; i < ARRAY_SIZE(hidden); i++)
+		if (strncmp(path, hidden[i], strlen(hidden[i])) == 0)
+			return fault_set(fault, -error,
+					 "cannot open %s: %s; pathd.service cannot see %s, so keep "
+					 "the file in /etc/pathd",
+					 path, strerror(error), hidden[i]);
+	return fault_set(fault, -error, "cannot open %s: %s", path, strerror(error));
+}
+
 int secret_read_file(const char *path, unsigned int exceptions, struct secret *out,
 		     struct fault *fault)
 {
@@ -144,7 +160,7 @@ int secret_read_file(const char *path, unsigned int exceptions, struct secret *o
 
 	secret_wipe(out);
 	if (fd < 0 || fstat(fd, &status) < 0)
-		return fault_set(fault, -errno, "cannot open %s: %s", path, strerror(errno));
+		return fail_to_open(path, errno, fault);
 	if (S_ISREG(status.st_mode) && (status.st_mode & (S_IROTH | S_IWOTH)))
 		return fault_set(
 			fault, -EPERM,

@@ -30,7 +30,7 @@ struct call {
 	const char *list; /* name of the results array in the reply */
 	struct json_object *results;
 	struct json_object *extra_members; /* additional reply members, or NULL */
-	char unchanged[200];               /* why the command changed nothing; "" if it did */
+	char unchanged[360];               /* why the command changed nothing; "" if it did */
 	bool changed;                      /* the first of two chained commands changed something */
 	void (*then)(struct call *call);
 
@@ -353,6 +353,34 @@ struct manager_reply call_await_parts(struct call *call, const char *kind, const
 	call->list = list;
 	call->results = json_object_new_array();
 	return (struct manager_reply){ .part = on_partial_result, .done = on_done, .owner = call };
+}
+
+static void on_change(void *owner, const struct manager_part *part)
+{
+	struct call *call = owner;
+	struct json_object *warning;
+
+	if (!part->warning) {
+		on_partial_result(call, part);
+		if (!part->unchanged)
+			put_flag(call->extra_members, "changed", true);
+		return;
+	}
+	warning = json_object_new_object();
+	put_text(warning, "what", part->object);
+	put_text(warning, "reason", part->detail);
+	json_object_array_add(json_object_object_get(call->extra_members, "warnings"), warning);
+}
+
+struct manager_reply call_await_changes(struct call *call)
+{
+	struct manager_reply reply = call_await_parts(call, "configuration", "configuration",
+						      "changes");
+
+	put_flag(extra_members(call), "changed", false);
+	put(call->extra_members, "warnings", json_object_new_array());
+	reply.part = on_change;
+	return reply;
 }
 
 static void on_device(void *owner, const struct manager_device *device)

@@ -143,6 +143,9 @@ struct manager_reply call_await_parts(struct call *call, const char *kind, const
  */
 struct manager_reply call_await_devices(struct call *call, const char *kind, const char *what);
 
+/** Like call_await_parts(), for a reload: the reply has `changed`, `changes` and `warnings`. */
+struct manager_reply call_await_changes(struct call *call);
+
 /**
  * call_add_text - add a string member to the reply of an awaited command.
  * @name: a static string

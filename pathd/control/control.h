@@ -38,7 +38,9 @@ void control_set_group(struct control *control, uint32_t gid);
 /** The result of a configuration reload. Valid only during the callback. */
 struct control_reloaded {
 	const char *needs_restart; /* a changed option that requires a restart, or NULL */
-	char changed[1000];        /* applied options: "session.path-timeout map.policy" */
+	const struct config *old;
+	const struct config *loaded;
+	bool is_preview; /* ->old stays in effect */
 };
 
 /**
@@ -57,7 +59,8 @@ typedef void (*control_reloaded_fn)(void *waiter, const struct control_reloaded 
  * Without such a function, the Reload method fails with NotSupported.
  */
 void control_on_reload(struct control *control,
-		       void (*reload)(void *owner, control_reloaded_fn done, void *waiter),
+		       void (*reload)(void *owner, bool is_preview, control_reloaded_fn done,
+				      void *waiter),
 		       void *owner);
 
 /**

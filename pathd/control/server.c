@@ -51,7 +51,8 @@ static size_t count_unprivileged(const struct control *control)
 }
 
 void control_on_reload(struct control *control,
-		       void (*reload)(void *owner, control_reloaded_fn done, void *waiter),
+		       void (*reload)(void *owner, bool is_preview, control_reloaded_fn done,
+				      void *waiter),
 		       void *owner)
 {
 	control->reload = reload;

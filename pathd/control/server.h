@@ -57,7 +57,7 @@ struct control {
 	struct list calls;
 	struct list subscribers;
 	struct event_message event_message;
-	void (*reload)(void *owner, control_reloaded_fn done, void *waiter);
+	void (*reload)(void *owner, bool is_preview, control_reloaded_fn done, void *waiter);
 	void *reload_owner;
 };
 

@@ -58,7 +58,8 @@ static void on_get(struct call *call)
 
 static void on_login(struct call *call)
 {
-	const char *target = call_text(call, "target");
+	const bool everything = call_flag(call, "everything");
+	const char *target = call_text(call, "target") ?: "targets";
 	const struct manager_reply reply = call_await_devices(call, "target", target);
 	cleanup(login_options_wipe) struct login_options options = { 0 };
 	const char *portals[CALL_TEXTS_MAX];
@@ -68,6 +69,10 @@ static void on_login(struct call *call)
 	size_t count;
 	int result;
 
+	if (everything == (call_text(call, "target") != NULL)) {
+		call_invalid_parameter(call, "target", "must be set, or else \"everything\"", "");
+		return;
+	}
 	if (!call_texts(call, "portals", portals, &count) ||
 	    !call_texts(call, "from", from, &options.manager.from_count) ||
 	    !call_texts(call, "lun_names", lun_names, &options.manager.lun_name_count) ||
@@ -89,8 +94,12 @@ static void on_login(struct call *call)
 	options.manager.persistent_only = call_flag(call, "persistent_only");
 	options.manager.persistent = call_flag(call, "persistent") ||
 				     options.manager.persistent_only;
-	result = manager_login(call_manager(call), target, portals, count, &options.manager, &reply,
-			       &fault);
+	if (everything)
+		result = manager_login_all(call_manager(call), call_text(call, "discovery_portal"),
+					   portals, count, &options.manager, &reply, &fault);
+	else
+		result = manager_login(call_manager(call), target, portals, count, &options.manager,
+				       &reply, &fault);
 	if (result < 0)
 		call_fault(call, "target", target, &fault);
 }

@@ -8,6 +8,7 @@
 #include "commands/commands.h"
 #include "core/describe.h"
 #include "core/views.h"
+#include "manager/manager.h"
 
 #include "reply.h"
 #include "events.h"
@@ -128,20 +129,7 @@ static void on_open_incidents(struct call *call)
 	call_reply_with(call, "incidents", manager_describe_open_incidents(call_manager(call)));
 }
 
-static void report_changed_options(const struct manager_reply *reply, const char changed[1000])
-{
-	char names[sizeof(((struct control_reloaded *)0)->changed)];
-	char *rest = names;
-	const char *name;
-
-	memcpy(names, changed, sizeof(names));
-	while ((name = strsep(&rest, " ")))
-		if (*name)
-			reply->part(reply->owner,
-				    &(struct manager_part){ .object = name, .detail = "changed" });
-}
-
-/* The new configuration is in effect. Now apply the portals, logins and maps that it declares. */
+/* A reload has put the new configuration into effect. Its portals, logins and maps follow now. */
 static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
 			const struct fault *fault)
 {
@@ -153,22 +141,34 @@ static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
 		return;
 	}
 	call_add_text(call, "needs_restart", outcome->needs_restart);
-	reply = call_await_parts(call, "configuration", "configuration", "changes");
-	report_changed_options(&reply, outcome->changed);
-	manager_apply_config(call_manager(call), &reply);
+	reply = call_await_changes(call);
+	if (outcome->is_preview)
+		manager_preview_config(call_manager(call), outcome->loaded, &reply);
+	else
+		manager_apply_config(call_manager(call), outcome->old, &reply);
 }
 
-static void on_reload(struct call *call)
+static void start_reload(struct call *call, bool is_preview)
 {
 	const struct control *control = call_control(call);
 
 	if (control->reload)
-		control->reload(control->reload_owner, on_reloaded, call);
+		control->reload(control->reload_owner, is_preview, on_reloaded, call);
 	else
 		on_reloaded(call, NULL,
 			    &(struct fault){
 				    .code = -EOPNOTSUPP,
 				    .text = "the daemon cannot reload its configuration" });
+}
+
+static void on_reload(struct call *call)
+{
+	start_reload(call, false);
+}
+
+static void on_preview_reload(struct call *call)
+{
+	start_reload(call, true);
 }
 
 const struct method methods_status[] = {
@@ -177,5 +177,6 @@ const struct method methods_status[] = {
 	{ .name = "ListIncidents", .handle = on_incidents, .read = true },
 	{ .name = "ListOpenIncidents", .handle = on_open_incidents, .read = true },
 	{ .name = "Reload", .handle = on_reload },
+	{ .name = "PreviewReload", .handle = on_preview_reload },
 	{ 0 },
 };

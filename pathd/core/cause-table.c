@@ -259,8 +259,8 @@ static const struct cause_row rows[] = {
 	{ CAUSE_LAST_SESSION, 0, "last-session", "Busy", CAUSE_STATUS_FAILED,
 	  "unmount the map or stop the programs that use it first (--force proceeds anyway)" },
 	{ CAUSE_LOGIN_IN_USE, 0, "login-in-use", "Busy", CAUSE_STATUS_FAILED,
-	  "the login is no longer in the configuration, but pathd keeps it while it may be in use; "
-	  "to remove it, run `pathctl logout`, then `pathctl reload`" },
+	  "the login is no longer in the configuration, but a volume needs it; pathd removes it "
+	  "when that volume is released, or has another working path" },
 	{ CAUSE_LAST_PATH, 0, "last-path", "Busy", CAUSE_STATUS_FAILED,
 	  "restore another path first (--force proceeds anyway)" },
 	{ CAUSE_FLUSH_FAILED, 0, "flush-failed", "Failed", CAUSE_STATUS_FAILED,

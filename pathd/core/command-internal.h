@@ -19,6 +19,7 @@ struct pending_part {
 	uint32_t session_id;
 	bool unchanged;
 	bool deferred;
+	bool warning;
 	struct fault fault; /* code 0: success */
 };
 

@@ -75,6 +75,7 @@ static void add_part(struct command *command, const struct manager_part *about)
 	part->session_id = about->session_id;
 	part->unchanged = about->unchanged;
 	part->deferred = about->deferred;
+	part->warning = about->warning;
 	if (about->fault)
 		part->fault = *about->fault;
 	list_append(&command->parts, &part->node);
@@ -87,30 +88,24 @@ void command_fail(struct command *command, const struct fault *fault)
 		command->fault = *fault;
 }
 
+void command_report(struct command *command, const struct manager_part *part)
+{
+	if (!command)
+		return;
+	add_part(command, part);
+	if (part->fault) {
+		command_fail(command, part->fault);
+	} else if (part->has_session) {
+		command->sessions[part->session_id / 8] |= (uint8_t)(1U << part->session_id % 8);
+		command->session_succeeded = true;
+	}
+}
+
 void command_part(struct command *command, const char *object, const char *detail,
 		  const struct fault *fault)
 {
-	const struct manager_part part = { .object = object, .detail = detail, .fault = fault };
-
-	if (!command)
-		return;
-	add_part(command, &part);
-	if (fault)
-		command_fail(command, fault);
-}
-
-void command_part_map(struct command *command, const char *map, const char *detail,
-		      const struct fault *fault)
-{
-	char object[PLANE_NAME_MAX + 8];
-
-	if (!command)
-		return;
-	snprintf(object, sizeof(object), "map %s", map);
-	add_part(command, &(struct manager_part){
-				  .object = object, .detail = detail, .map = map, .fault = fault });
-	if (fault)
-		command_fail(command, fault);
+	command_report(command, &(struct manager_part){
+					.object = object, .detail = detail, .fault = fault });
 }
 
 void command_part_unreachable(struct command *command, const char *object,
@@ -130,19 +125,6 @@ void command_set_fallback(struct command *command, void *fallback)
 	command->fallback = fallback;
 }
 
-static void add_session_part(struct command *command, const struct manager_part *part)
-{
-	if (!command)
-		return;
-	add_part(command, part);
-	if (part->fault) {
-		command_fail(command, part->fault);
-		return;
-	}
-	command->sessions[part->session_id / 8] |= (uint8_t)(1U << part->session_id % 8);
-	command->session_succeeded = true;
-}
-
 void command_part_session(struct command *command, const char *object, const char *detail,
 			  uint32_t session_id, const struct fault *fault)
 {
@@ -154,7 +136,7 @@ void command_part_session(struct command *command, const char *object, const cha
 		.fault = fault,
 	};
 
-	add_session_part(command, &part);
+	command_report(command, &part);
 }
 
 void command_part_session_unchanged(struct command *command, const char *object, const char *detail,
@@ -168,7 +150,7 @@ void command_part_session_unchanged(struct command *command, const char *object,
 		.unchanged = true,
 	};
 
-	add_session_part(command, &part);
+	command_report(command, &part);
 }
 
 void command_part_session_deferred(struct command *command, const char *object, const char *detail,
@@ -182,7 +164,7 @@ void command_part_session_deferred(struct command *command, const char *object, 
 		.deferred = true,
 	};
 
-	add_session_part(command, &part);
+	command_report(command, &part);
 }
 
 void command_part_unchanged(struct command *command, const char *object, const char *why)

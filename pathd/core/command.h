@@ -63,12 +63,8 @@ void command_release(struct command *command);
 void command_part(struct command *command, const char *object, const char *detail,
 		  const struct fault *fault);
 
-/**
- * Reports the result for the map with the name @map, among objects of other kinds. @detail and
- * @fault may be NULL. The first error becomes the result of the command.
- */
-void command_part_map(struct command *command, const char *map, const char *detail,
-		      const struct fault *fault);
+/** Like command_part(), for any kind of part. */
+void command_report(struct command *command, const struct manager_part *part);
 
 /**
  * command_part_unreachable - report that a portal could not be reached, which may be expected. @fault

@@ -78,6 +78,7 @@ struct manager_part {
 	uint32_t session_id;       /* valid if has_session */
 	bool unchanged;            /* the object was already in the requested state */
 	bool deferred;             /* the change applies only from the next login or table load */
+	bool warning;              /* no result, but a likely mistake that ->detail describes */
 	const struct fault *fault; /* NULL: success */
 };
 
@@ -169,6 +170,7 @@ struct manager_session_selector {
 	uint32_t session_id; /* valid if has_session */
 	bool all;
 	bool keep_used_paths; /* logout: remove no path from a map that is or may be in use */
+	bool keep_required;   /* logout: required volumes and cluster disks count as in use */
 	bool ignore_users;    /* logout: refuse nothing, and let maps in use wait for a new login */
 	bool dry_run;         /* logout: only report what would be refused */
 };

@@ -11,6 +11,7 @@
 #include "command.h"
 #include "internal.h"
 
+#define ABSENCE_SIZE 360
 #define REMOVED_MAX 256 /* our limit: beyond it, the oldest name is dropped */
 
 struct removed {
@@ -72,18 +73,36 @@ void removed_suggest(struct removed_suggestions *others, const char *name)
 		others->omitted++;
 }
 
-int removed_reply(struct manager *manager, const struct manager_reply *reply, const char *noun,
-		  const char *name, const struct removed_suggestions *others, enum cause cause,
-		  struct fault *fault)
+static void describe_absence(const char *noun, const char *name,
+			     const struct removed_suggestions *others, char text[ABSENCE_SIZE])
 {
 	char more[32] = "";
 
-	if (was_removed_earlier(manager, noun, name)) {
+	if (others->omitted > 0)
+		snprintf(more, sizeof(more), " and %zu more", others->omitted);
+	snprintf(text, ABSENCE_SIZE, "%.20s %.100s not found%s%.180s%s", noun, name,
+		 *others->text ? "; known: " : "; none exist", others->text, more);
+}
+
+void removed_reply_absent(struct manager *manager, const struct manager_reply *reply,
+			  const char *noun, const char *name,
+			  const struct removed_suggestions *others)
+{
+	char text[ABSENCE_SIZE];
+
+	describe_absence(noun, name, others, text);
+	command_reply_unchanged(manager, reply, name, text);
+}
+
+int removed_reply_map(struct manager *manager, const struct manager_reply *reply, const char *name,
+		      const struct removed_suggestions *others, struct fault *fault)
+{
+	char text[ABSENCE_SIZE];
+
+	if (was_removed_earlier(manager, "map", name)) {
 		command_reply_unchanged(manager, reply, name, "already removed");
 		return 0;
 	}
-	if (others->omitted > 0)
-		snprintf(more, sizeof(more), " and %zu more", others->omitted);
-	return fault_set_cause(fault, cause, -ENOENT, "%s %.100s not found%s%s%s", noun, name,
-			       *others->text ? "; known: " : "; none exist", others->text, more);
+	describe_absence("map", name, others, text);
+	return fault_set_cause(fault, CAUSE_MAP_NOT_FOUND, -ENOENT, "%s", text);
 }

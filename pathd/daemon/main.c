@@ -160,6 +160,7 @@ struct reload {
 	struct options options;
 	struct config *config;
 	struct fault fault;
+	bool is_preview;
 	control_reloaded_fn done;
 	void *waiter;
 };
@@ -175,54 +176,54 @@ static void run_reload(struct pool_job *job)
 					    reload->config->chap.exceptions, &reload->fault);
 }
 
-static void add_change(void *owner, const char *option)
+static void apply_config(struct daemon *daemon, struct config *config)
 {
-	struct control_reloaded *outcome = owner;
-	const size_t length = strlen(outcome->changed);
-
-	snprintf(outcome->changed + length, sizeof(outcome->changed) - length, "%s%s",
-		 length > 0 ? " " : "", option);
-}
-
-static void apply_config(struct daemon *daemon, struct config *config,
-			 struct control_reloaded *outcome)
-{
-	cleanup(config_freep) struct config *old = daemon->config;
-
-	outcome->needs_restart = config_keep_fixed(old, config);
-	config_visit_changes(old, config, add_change, outcome);
-
 	daemon->config = config;
 	log_start((enum log_level)config->daemon.log_level);
 	manager_reconfigure(daemon->manager, config);
 	control_reconfigure(daemon->control, config);
+	manager_on_config(daemon->manager, NULL, "");
 }
 
 /* Apply the new configuration. If any file has an error, nothing changes. */
 static void on_config_read(struct pool_job *job)
 {
 	cleanup(freep) struct reload *reload = container_of(job, struct reload, job);
-	struct control_reloaded outcome = { 0 };
+	cleanup(config_freep) struct config *unused = reload->config;
+	struct daemon *daemon = reload->daemon;
+	struct control_reloaded outcome;
 
-	if (!reload->daemon->control || reload->fault.code < 0)
-		config_free(reload->config);
-	if (!reload->daemon->control) /* the daemon is shutting down */
+	if (!daemon->control) /* the daemon is shutting down */
 		return;
-	reload->fault.cause = CAUSE_BAD_CONFIGURATION;
-	if (reload->fault.code == 0)
-		apply_config(reload->daemon, reload->config, &outcome);
-	manager_on_config(reload->daemon->manager, reload->fault.code < 0 ? &reload->fault : NULL,
-			  "pathd keeps the previous configuration");
-	reload->done(reload->waiter, &outcome, reload->fault.code < 0 ? &reload->fault : NULL);
+	if (reload->fault.code < 0) {
+		reload->fault.cause = CAUSE_BAD_CONFIGURATION;
+		if (!reload->is_preview)
+			manager_on_config(daemon->manager, &reload->fault,
+					  "pathd keeps the previous configuration");
+		reload->done(reload->waiter, NULL, &reload->fault);
+		return;
+	}
+	outcome = (struct control_reloaded){
+		.needs_restart = config_keep_fixed(daemon->config, reload->config),
+		.old = daemon->config,
+		.loaded = reload->config,
+		.is_preview = reload->is_preview,
+	};
+	if (!reload->is_preview) {
+		unused = daemon->config;
+		apply_config(daemon, reload->config);
+	}
+	reload->done(reload->waiter, &outcome, NULL);
 }
 
-static void start_reload(void *owner, control_reloaded_fn done, void *waiter)
+static void start_reload(void *owner, bool is_preview, control_reloaded_fn done, void *waiter)
 {
 	struct daemon *daemon = owner;
 	struct reload *reload = memory_new(sizeof(*reload));
 
 	reload->daemon = daemon;
 	reload->options = daemon->options;
+	reload->is_preview = is_preview;
 	reload->done = done;
 	reload->waiter = waiter;
 	reload->job = (struct pool_job){
@@ -239,8 +240,8 @@ static void log_change(void *owner, const struct manager_part *part)
 	if (part->fault)
 		log_line(LOG_LEVEL_WARNING, "reload: %s: %s", part->object, part->fault->text);
 	else
-		log_line(LOG_LEVEL_INFO, "reload: %s: %s", part->object,
-			 part->detail ? part->detail : "done");
+		log_line(part->warning ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO, "reload: %s: %s",
+			 part->object, part->detail ? part->detail : "done");
 }
 
 static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
@@ -255,7 +256,7 @@ static void on_reloaded(void *waiter, const struct control_reloaded *outcome,
 	else if (!fault)
 		log_line(LOG_LEVEL_INFO, "configuration reloaded");
 	if (!fault)
-		manager_apply_config(daemon->manager, &reply);
+		manager_apply_config(daemon->manager, outcome->old, &reply);
 	notify_state(&daemon->notify, "READY=1");
 }
 
@@ -265,7 +266,7 @@ static int on_reload_signal(sd_event_source *source, const struct signalfd_sigin
 	struct daemon *daemon = owner;
 
 	notify_state(&daemon->notify, "RELOADING=1");
-	start_reload(daemon, on_reloaded, daemon);
+	start_reload(daemon, false, on_reloaded, daemon);
 	return 0;
 }
 

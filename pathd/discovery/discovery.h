@@ -39,6 +39,8 @@ void known_portals_free(struct target *target);
 
 /* node.c */
 int node_load(struct manager *manager, const struct store_image *image, struct fault *fault);
+/** Returns whether the host that the state directory was copied from has this node's name. */
+bool node_has_copied_name(const struct manager *manager);
 /** Applies settings that were stored. The name in pathd.conf takes precedence. */
 void node_apply(struct manager *manager, const struct store_node *stored);
 /** Initializes manager->discovery and manager->node. */
@@ -92,6 +94,13 @@ uint32_t options_omitted(const struct store_options *options,
 /** Resets the options in the mask @numbers to what the portal, target or configuration provides. */
 void options_drop(struct store_options *options, uint32_t numbers, const struct target *target,
 		  const struct iscsi_address *address);
+/**
+ * Computes all options of a login that a file declares with the options @declared.
+ * @current: those that the login has now; NULL if it is new
+ */
+void options_for_declaration(const struct target *target, const struct iscsi_address *address,
+			     const struct store_options *declared,
+			     const struct store_options *current, struct store_options *out);
 /** The parts of the credentials that a command omits, and that therefore keep their values. */
 struct credentials_omitted {
 	bool user;
@@ -112,6 +121,9 @@ void options_keep_omitted(struct store_options *requested, const struct manager_
 uint32_t options_specified(const struct store_options *options);
 bool options_same(const struct manager *manager, const struct store_options *a,
 		  const struct store_options *b);
+/** Compares the method, the user names and the secrets. */
+bool options_same_credentials(const struct manager *manager, const struct store_options *left,
+			      const struct store_options *right);
 /** Returns true if applying @requested to @options would change nothing. */
 bool options_contain(const struct manager *manager, const struct store_options *options,
 		     const struct store_options *requested);
@@ -229,6 +241,14 @@ void targets_load_spellings(struct manager *manager, const struct store_image *i
  * does not.
  */
 bool target_is_reported(const struct target *target);
+bool target_is_reported_by(const struct target *target, const struct portal *portal);
+/** Replaces the static addresses that come from the `portal` lines of a configuration file. */
+void target_set_declared_portals(struct target *target, const struct iscsi_address *portals,
+				 size_t count);
+/** Returns whether a discovery portal that reports @target has or lists @address. */
+bool target_was_discovered_at(const struct target *target, const struct iscsi_address *address);
+/** Returns whether discovery reports @target, but nothing lists @address as one of its portals. */
+bool target_omits(const struct target *target, const struct iscsi_address *address);
 /**
  * Returns true if nothing is left of the target but a hidden instance or its stored CHAP algorithm.
  */

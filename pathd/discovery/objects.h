@@ -24,6 +24,9 @@ struct portal {
 	bool tentative; /* a command is adding it; removed if its first discovery fails */
 	enum manager_portal_state state;
 	struct fault last_fault; /* code 0: none */
+	/* the error of ->address, while the discovery continues at another portal; code 0: none */
+	struct fault own_fault;
+	unsigned int detours; /* number of such discoveries, to vary their portal */
 	uint64_t discovered_us;
 	uint64_t started_ms;          /* monotonic start time of the last discovery */
 	unsigned int auth_attempt;    /* of the running discovery, for iscsi_chap_offer() */

@@ -250,13 +250,22 @@ void options_keep_omitted(struct store_options *requested, const struct manager_
 	*requested = kept;
 }
 
+bool options_same_credentials(const struct manager *manager, const struct store_options *left,
+			      const struct store_options *right)
+{
+	const struct secret_key *key = manager->setup.secret_key;
+	const struct store_credentials *a = &left->credentials;
+	const struct store_credentials *b = &right->credentials;
+
+	return a->auth == b->auth && strcmp(a->user, b->user) == 0 &&
+	       strcmp(a->target_user, b->target_user) == 0 &&
+	       secret_same(key, &a->secret, &b->secret) &&
+	       secret_same(key, &a->target_secret, &b->target_secret);
+}
+
 bool options_contain(const struct manager *manager, const struct store_options *options,
 		     const struct store_options *requested)
 {
-	const struct secret_key *key = manager->setup.secret_key;
-	const struct store_credentials *a = &options->credentials;
-	const struct store_credentials *b = &requested->credentials;
-
 	for (size_t i = 0; i < LOGIN_OPTION_COUNT; i++) {
 		const enum login_option_number number = login_option_table[i].number;
 
@@ -268,10 +277,8 @@ bool options_contain(const struct manager *manager, const struct store_options *
 	if (requested->lun_names[0] && strcmp(options->lun_names, requested->lun_names) != 0)
 		return false;
 	return !requested->has_auth ||
-	       (a->auth == b->auth && (a->one_way || !b->one_way) &&
-		strcmp(a->user, b->user) == 0 && strcmp(a->target_user, b->target_user) == 0 &&
-		secret_same(key, &a->secret, &b->secret) &&
-		secret_same(key, &a->target_secret, &b->target_secret));
+	       (options_same_credentials(manager, options, requested) &&
+		(options->credentials.one_way || !requested->credentials.one_way));
 }
 
 bool options_same(const struct manager *manager, const struct store_options *a,
@@ -307,6 +314,38 @@ void options_drop(struct store_options *options, uint32_t numbers, const struct 
 	}
 	options->from_portal |= others.from_portal & numbers;
 	options->from_target |= others.from_target & numbers;
+}
+
+void options_for_declaration(const struct target *target, const struct iscsi_address *address,
+			     const struct store_options *declared,
+			     const struct store_options *current, struct store_options *out)
+{
+	constexpr uint32_t adapter = UINT32_C(1) << LOGIN_ADAPTER;
+
+	memcpy(out, declared, sizeof(*out));
+	/* A discovery that fails or omits the target must not remove what its portal has provided. */
+	if (current && !target_was_discovered_at(target, address) &&
+	    !list_empty(&target->manager->discovery->portals)) {
+		struct store_options inherited = { .values = current->values,
+						   .has_auth = current->from_portal &
+							       STORE_FROM_AUTH,
+						   .credentials = current->credentials };
+
+		inherited.values.given &= current->from_portal;
+		options_merge(out, &inherited, &out->from_portal);
+	}
+	target_options(target, address, out);
+	if (!current)
+		return;
+	memcpy(out->own_name, current->own_name, sizeof(out->own_name));
+	memcpy(out->iface_name, current->iface_name, sizeof(out->iface_name));
+	/* Only its own option changes the adapter of a login. */
+	if ((declared->values.given | options_omitted(current, declared)) & adapter)
+		return;
+	out->values.values[LOGIN_ADAPTER] = current->values.values[LOGIN_ADAPTER];
+	out->values.given = (out->values.given & ~adapter) | (current->values.given & adapter);
+	out->from_portal = (out->from_portal & ~adapter) | (current->from_portal & adapter);
+	out->from_target = (out->from_target & ~adapter) | (current->from_target & adapter);
 }
 
 static int unseal(struct manager *manager, const struct store_credentials *credentials,

@@ -11,7 +11,6 @@
 
 #include "base/cleanup.h"
 #include "pathd/cause.h"
-#include "core/removed.h"
 #include "discovery.h"
 #include "util/memory.h"
 #include "util/timer.h"
@@ -111,6 +110,10 @@ void portal_on_result_applied(struct portal *portal, const struct iscsi_discover
 {
 	char text[256];
 
+	if (portal->own_fault.code < 0) {
+		portal_fail(portal, &portal->own_fault);
+		return;
+	}
 	if (is_recheck(portal)) {
 		end_discovery(portal);
 		return;
@@ -181,7 +184,6 @@ static void undo_addition(struct portal *portal, struct fault fault)
 	fault_prefix(&fault, "nothing was added");
 	commands_fail(&portal->commands, &fault);
 	manager_store(portal->manager, &removal, 1, NULL, NULL);
-	removed_note(portal->manager, portal->isns ? "iSNS server" : "portal", portal->name);
 	portal_free(portal);
 }
 
@@ -212,32 +214,83 @@ bool portal_algorithms_left(const struct manager *manager, unsigned int attempt)
 	return iscsi_chap_offer(manager->setup.config->chap.algorithms, 0, attempt + 1, offer) > 0;
 }
 
-static void start_send_targets(struct portal *portal);
+static int run_send_targets(struct portal *portal, const struct iscsi_address *address,
+			    const char *from, struct fault *fault);
+
+/* Returns a working session of a target of @portal, at an address that runs no discovery itself. */
+static const struct nexus *find_detour(const struct portal *portal, unsigned int *skip)
+{
+	const struct nexus *nexus;
+
+	list_for_each(nexus, &portal->manager->maps->nexuses, node) {
+		const struct target *target = target_find(portal->manager, nexus->target);
+
+		if (nexus->kind == NEXUS_ISCSI && nexus->number != 0 &&
+		    target_is_reported_by(target, portal) &&
+		    !portal_find(portal->manager, nexus->address) && (*skip)-- == 0)
+			return nexus;
+	}
+	return NULL;
+}
+
+/*
+ * The discovery address may be gone, because the array was renumbered. Its other portals then report
+ * the new address, but may not list all targets. Returns whether a discovery has started there.
+ */
+static bool start_detour(struct portal *portal, const struct fault *fault)
+{
+	unsigned int skip = portal->detours++;
+	const struct nexus *nexus = find_detour(portal, &skip);
+	struct fault ignored = { 0 };
+
+	if (!nexus) {
+		skip = 0;
+		portal->detours = 1;
+		nexus = find_detour(portal, &skip);
+	}
+	if (!nexus || run_send_targets(portal, nexus->address, nexus->from, &ignored) < 0)
+		return false;
+	portal->own_fault = *fault;
+	portal->keep_targets_below = portal->result_count + 1;
+	return true;
+}
+
+static void start_send_targets(struct portal *portal)
+{
+	struct fault fault = { 0 };
+
+	if (run_send_targets(portal, &portal->address, portal->from, &fault) < 0)
+		portal_fail(portal, &fault);
+}
 
 static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login_retry retry,
 		    const struct fault *fault)
 {
 	struct portal *portal = owner;
+	struct fault error;
 
 	portal->run = NULL;
+	if (!fault) {
+		portal_result_begin(portal, found);
+		return;
+	}
+	if (portal->own_fault.code < 0) {
+		portal_fail(portal, &portal->own_fault);
+		return;
+	}
 	if (retry == ISCSI_LOGIN_RETRY_AUTH &&
 	    portal_algorithms_left(portal->manager, portal->auth_attempt)) {
 		portal->auth_attempt++;
 		start_send_targets(portal);
 		return;
 	}
-	if (fault) {
-		struct fault reported_error = *fault;
-
-		fault_prefix(&reported_error, "cannot discover targets at %s", portal->name);
-		reported_error.cause = fault->code == -EACCES ||
-						       fault->cause == CAUSE_LOGIN_UNAUTHENTICATED
-					       ? CAUSE_DISCOVERY_REFUSED
-					       : CAUSE_DISCOVERY_FAILED;
-		portal_fail(portal, &reported_error);
-		return;
-	}
-	portal_result_begin(portal, found);
+	error = *fault;
+	fault_prefix(&error, "cannot discover targets at %s", portal->name);
+	error.cause = fault->code == -EACCES || fault->cause == CAUSE_LOGIN_UNAUTHENTICATED
+			      ? CAUSE_DISCOVERY_REFUSED
+			      : CAUSE_DISCOVERY_FAILED;
+	if (error.cause == CAUSE_DISCOVERY_REFUSED || !start_detour(portal, &error))
+		portal_fail(portal, &error);
 }
 
 uint32_t portal_new_number(struct manager *manager)
@@ -290,22 +343,21 @@ int portal_plan(struct manager *manager, const struct discovery_params *params,
 	return 0;
 }
 
-static void start_send_targets(struct portal *portal)
+static int run_send_targets(struct portal *portal, const struct iscsi_address *address,
+			    const char *from, struct fault *fault)
 {
 	struct manager *manager = portal->manager;
-	const struct discovery_params params = { &portal->address, &portal->options, portal->number,
-						 portal->auth_attempt, portal->from };
+	const struct discovery_params params = { address, &portal->options, portal->number,
+						 portal->auth_attempt, from };
 	struct login_plan plan;
-	struct fault fault = { 0 };
-	int code = portal_plan(manager, &params, &plan, &fault);
+	int code = portal_plan(manager, &params, &plan, fault);
 
 	plan.may_detect_chap = portal->discovered_us == 0;
 	if (code == 0)
 		code = discovery_run_start(manager->setup.event, manager->setup.pool, &plan,
-					   on_done, portal, &portal->run, &fault);
+					   on_done, portal, &portal->run, fault);
 	login_plan_wipe(&plan);
-	if (code < 0)
-		portal_fail(portal, &fault);
+	return code;
 }
 
 void portal_discover(struct portal *portal, struct command *command)
@@ -316,6 +368,7 @@ void portal_discover(struct portal *portal, struct command *command)
 	if (command || portal->state == MANAGER_PORTAL_NEW)
 		portal->state = MANAGER_PORTAL_DISCOVERING;
 	portal->auth_attempt = 0;
+	portal->own_fault.code = 0;
 	portal->started_ms = manager_now_ms(portal->manager);
 	if (portal->isns) {
 		isns_server_query(portal);

@@ -125,6 +125,16 @@ bool target_is_reported(const struct target *target)
 	return false;
 }
 
+bool target_is_reported_by(const struct target *target, const struct portal *portal)
+{
+	const struct target_instance *instance;
+
+	list_for_each(instance, &target->instances, node)
+		if (instance->portal == portal)
+			return true;
+	return false;
+}
+
 bool target_is_hidden(const struct target *target)
 {
 	return !target_is_reported(target) && target->session_count == 0 &&
@@ -263,11 +273,52 @@ const struct iscsi_address *target_address(const struct target *target,
 	return NULL;
 }
 
+void target_set_declared_portals(struct target *target, const struct iscsi_address *portals,
+				 size_t count)
+{
+	struct target_instance *instance, *after;
+
+	/* A static instance that a command has added has options. */
+	list_for_each_safe(instance, after, &target->instances, node)
+		if (!instance->portal && !instance->options)
+			target_instance_free(instance);
+		else if (instance->hidden)
+			instance->address_count = 0;
+	for (size_t i = 0; i < count; i++) {
+		if (target_address(target, &portals[i]))
+			continue;
+		instance = target_instance_get(target, NULL);
+		instance->transient = true;
+		target_instance_add_address(instance, &portals[i]);
+	}
+}
+
 static bool has_discovered(const struct target_instance *instance,
 			   const struct iscsi_address *address)
 {
 	return instance->portal && (find_address(instance, address) ||
 				    iscsi_address_equal(&instance->portal->address, address));
+}
+
+bool target_was_discovered_at(const struct target *target, const struct iscsi_address *address)
+{
+	const struct target_instance *instance;
+
+	list_for_each(instance, &target->instances, node)
+		if (has_discovered(instance, address))
+			return true;
+	return false;
+}
+
+bool target_omits(const struct target *target, const struct iscsi_address *address)
+{
+	const struct target_instance *instance;
+	bool is_discovered = false;
+
+	list_for_each(instance, &target->instances, node)
+		is_discovered |= instance->portal != NULL;
+	return is_discovered && !target_address(target, address) &&
+	       known_portal_origin(target, address) != STORE_PORTAL_FALLBACK;
 }
 
 void target_options(const struct target *target, const struct iscsi_address *address,

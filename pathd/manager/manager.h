@@ -40,3 +40,11 @@ int manager_set_socket_group(struct manager *manager, uint32_t gid, struct fault
  * immediately.
  */
 void manager_reconfigure(struct manager *manager, const struct config *config);
+
+/**
+ * manager_preview_config - report what a reload with @config would change, and change nothing.
+ *
+ * Contacts no portal. @config is not used after the call has returned.
+ */
+void manager_preview_config(struct manager *manager, const struct config *config,
+			    const struct manager_reply *reply);

@@ -12,8 +12,7 @@ static void add(struct manager *manager, const struct store_login *stored)
 		.target = target_get(manager, stored->target_name),
 		.address = stored->address,
 		.slot = stored->slot,
-		.boot_scoped = *stored->boot && !stored->is_previous,
-		.previous = stored->is_previous,
+		.boot_scoped = *stored->boot,
 		.options = &stored->options,
 		.expected = stored->expected,
 		.acknowledged = stored->acknowledged,
@@ -23,6 +22,16 @@ static void add(struct manager *manager, const struct store_login *stored)
 	strcpy(record.from, stored->from);
 	memcpy(record.file, stored->file, sizeof(record.file));
 	login_record_add(manager, &record);
+}
+
+static void add_previous(struct manager *manager, const struct store_login *stored)
+{
+	struct login_record *record = login_record_at(target_get(manager, stored->target_name),
+						      stored->slot);
+
+	previous_credentials_free(manager, &record->previous);
+	record->previous.options = options_share(manager, &stored->options);
+	record->previous.login_id = stored->id;
 }
 
 static int start(struct manager *manager, const struct store_login *stored, struct fault *fault)
@@ -85,6 +94,8 @@ static void add_kind(struct manager *manager, const struct store_image *image,
 			continue;
 		if (kind != PERSISTENT && is_obsolete(manager, stored))
 			login_remove_record(manager, stored->id);
+		else if (kind == PREVIOUS_CREDENTIALS)
+			add_previous(manager, stored);
 		else
 			add(manager, stored);
 	}
@@ -103,14 +114,14 @@ void logins_load(struct manager *manager, const struct store_image *image)
 		add_kind(manager, image, kind);
 }
 
-/* Deletes the boot-scoped and previous-credentials records whose session could not be restored. */
+/* Deletes the boot-scoped records whose session could not be restored. */
 static void drop_unclaimed(struct manager *manager)
 {
 	struct login_record *record;
 	struct login_record *after;
 
 	list_for_each_safe(record, after, &manager->sessions->login_records, node)
-		if (record->boot_scoped || record->previous) {
+		if (record->boot_scoped) {
 			login_remove_record(manager, record->id);
 			login_record_free(record);
 		}

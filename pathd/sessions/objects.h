@@ -65,11 +65,16 @@ struct session_retry {
 /** Bits of session_previous.fallback_mask: the previous settings that a login uses. */
 enum { USE_OLD_CREDENTIALS = 1, USE_OLD_NAME = 2, FALLBACK_COMBINATIONS = 4 };
 
+/** The credentials that a login had before its current ones. */
+struct previous_credentials {
+	const struct store_options *options; /* shared; NULL: none */
+	uint64_t login_id;                   /* ID of their record in the state database */
+};
+
 /** The previous credentials and initiator name, kept until a login with the new ones succeeds. */
 struct session_previous {
-	const struct store_options *options; /* previous credentials; shared; NULL: none */
-	uint64_t login_id;                   /* ID of their record in the state database */
-	const char *name;                    /* previous initiator name; NULL: none */
+	struct previous_credentials credentials;
+	const char *name; /* previous initiator name; NULL: none */
 	/* previous settings that the current or next login uses; see previous-credentials.c */
 	unsigned int fallback_mask;
 };
@@ -83,6 +88,7 @@ struct session {
 	const struct store_options *options; /* merged; shared */
 	uint64_t boot_login_id; /* ID of the record that lasts until the host reboots */
 	bool kept_for_boot;     /* that record exists */
+	bool has_new_record;    /* the login command that it runs for has created its record */
 	struct session_previous previous;
 	bool reported;      /* the error of this outage was logged */
 	bool logout_exempt; /* exempt from a logout of all sessions; valid inside logout.c */
@@ -112,7 +118,8 @@ struct login_record {
 	uint16_t slot;
 	/* valid only until the host reboots; in memory only until its session exists */
 	bool boot_scoped;
-	bool previous; /* holds previous credentials; in memory only until its session exists */
+	bool is_held; /* its removal from the configuration waits for a volume */
+	struct previous_credentials previous; /* only while it has no session */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
 	const struct store_options *options; /* shared */
 };

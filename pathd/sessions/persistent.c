@@ -37,7 +37,7 @@ struct login_record *login_record_at(const struct target *target, uint16_t slot)
 	struct login_record *record;
 
 	list_for_each(record, &target->login_records, of_target)
-		if (record->slot == slot && !record->previous)
+		if (record->slot == slot)
 			return record;
 	return NULL;
 }
@@ -49,8 +49,14 @@ void login_record_add(struct manager *manager, const struct login_record *from)
 
 	*record = *from;
 	record->options = options_share(manager, from->options);
-	if (old && old->id == from->id)
+	if (old && old->id == from->id) {
+		record->previous = old->previous;
+		old->previous = (struct previous_credentials){ 0 };
+		if (!session_at_slot(from->target, from->slot) &&
+		    !options_same_credentials(manager, old->options, record->options))
+			previous_credentials_save_in_record(record, old->options);
 		login_record_free(old);
+	}
 	list_append(&manager->sessions->login_records, &record->node);
 	list_append(&record->target->login_records, &record->of_target);
 }
@@ -58,6 +64,7 @@ void login_record_add(struct manager *manager, const struct login_record *from)
 void login_record_free(struct login_record *record)
 {
 	set_logged_out(record, false);
+	previous_credentials_free(record->target->manager, &record->previous);
 	options_unshare(record->options);
 	list_remove(&record->node);
 	list_remove(&record->of_target);
@@ -235,26 +242,43 @@ void login_drop_for_boot(struct session *session)
 	session->kept_for_boot = false;
 }
 
-static void claim(struct session *session, struct login_record *record)
+void login_claim_records(struct session *session)
 {
-	if (record->previous) {
-		session->previous.login_id = record->id;
-		session->previous.options = take(record->options);
-	} else {
-		session->boot_login_id = record->id;
-		session->kept_for_boot = true;
-		session->nexus.login_id = 0;
-	}
+	struct login_record *record = login_record_at(session->target, session->identity.slot);
+
+	if (!record)
+		return;
+	session->previous.credentials = record->previous;
+	record->previous = (struct previous_credentials){ 0 };
+	if (!record->boot_scoped)
+		return;
+	session->boot_login_id = record->id;
+	session->kept_for_boot = true;
+	session->nexus.login_id = 0;
 	login_record_free(record);
 }
 
-void login_claim_records(struct session *session)
+void login_release_records(struct session *session)
 {
-	struct login_record *record;
-	struct login_record *after;
+	struct login_record *record = login_record_at(session->target, session->identity.slot);
 
-	list_for_each_safe(record, after, &session->target->login_records, of_target)
-		if (record->slot == session->identity.slot &&
-		    (record->boot_scoped || record->previous))
-			claim(session, record);
+	if (record && !record->previous.options)
+		record->previous = session->previous.credentials;
+	else
+		previous_credentials_free(session->nexus.manager, &session->previous.credentials);
+	session->previous.credentials = (struct previous_credentials){ 0 };
+}
+
+void logins_drop_new(struct target *target)
+{
+	struct session *session;
+
+	list_for_each(session, &target->sessions, of_target) {
+		struct login_record *record = record_of(session);
+
+		if (!record || !session->has_new_record)
+			continue;
+		session->nexus.login_id = 0;
+		login_record_delete(target->manager, record);
+	}
 }

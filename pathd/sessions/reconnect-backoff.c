@@ -8,7 +8,7 @@
 #define EARLY_CONNECT_TIMEOUT_MS 150 /* connect timeout early in an outage */
 #define FIRST_ATTEMPT_MS 2000        /* both timeouts while the target's login time is unknown */
 #define REFUSED_PAUSE_MS 1000        /* minimum delay after a permanent rejection */
-#define REFUSED_PAUSE_MAX_MS 60000   /* maximum delay after a permanent rejection */
+#define REFUSED_PAUSE_MAX_MS 40000   /* its maximum; less than a minute with the jitter */
 #define LATER_PAUSE_MS 150           /* target not found: it may still be starting */
 /* our limit: a session that lasts less than this plus four delays has flapped */
 #define FLAP_THRESHOLD_MS 5000

@@ -212,6 +212,7 @@ static void settle_failed_siblings(const struct session *session)
 	list_for_each_safe(other, after, &session->target->sessions, of_target) {
 		const bool has_reported_failure = other->retry.attempts > 0 && !is_awaited(other);
 
+		other->has_new_record = false;
 		if (other == session || !is_provisional(other) || !has_reported_failure)
 			continue;
 		if (session->nexus.ever_connected)
@@ -219,6 +220,25 @@ static void settle_failed_siblings(const struct session *session)
 		else
 			discard(other);
 	}
+}
+
+/* A target that closes the connection without a response may only be restarting. */
+static bool is_credentials_error(const struct fault *fault)
+{
+	return fault->code < 0 && fault->code != -ECONNRESET && fault->code != -EPIPE &&
+	       (fault->cause == CAUSE_LOGIN_UNAUTHENTICATED ||
+		(fault->cause >= CAUSE_SECRET_MISSING && fault->cause <= CAUSE_CHAP_ALGORITHMS));
+}
+
+/* No portal has accepted the command. If one has rejected its credentials, retries cannot help. */
+static void on_first_login_failed(const struct session *last)
+{
+	struct session *session;
+
+	list_for_each(session, &last->target->sessions, of_target)
+		if (session->has_new_record && is_credentials_error(&session->retry.fault))
+			logins_drop_new(last->target);
+	settle_failed_siblings(last);
 }
 
 /* A discovery during the outage may have omitted the session's portal. */
@@ -332,7 +352,7 @@ void session_on_failure(struct session *session, const struct fault *fault,
 		     session->identity.name);
 	has_sibling = awaited && has_working_sibling(session);
 	if (awaited && !has_sibling && !session->nexus.ever_connected)
-		settle_failed_siblings(session);
+		on_first_login_failed(session);
 	session_reply_to_logins(session, NULL, &prefixed);
 	if (has_sibling && !session->nexus.ever_connected && has_met_outage(session)) {
 		if (has_responded_before(session))

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "maps/identity/identity.h"
 #include "sessions.h"
 
 /*
@@ -57,27 +58,19 @@ void options_for_session(const struct target *target, const struct iscsi_address
  * be corrected. A session that is logged in stays connected: its timers change now, and the other
  * options apply at its next login.
  */
-void session_change_options(struct session *session, const struct store_options *requested,
-			    uint32_t dropped)
+void session_replace_options(struct session *session, const struct store_options *options)
 {
-	const struct store_options auth = {
-		.has_auth = requested->has_auth,
-		.credentials = requested->credentials,
-	};
-	const struct store_options *before;
-	const struct store_options *shared;
-	struct store_options options;
+	struct manager *manager = session->nexus.manager;
+	const struct store_options *before = session->options;
+	const enum store_auth auth_before = before->credentials.auth;
 
-	memcpy(&options, session->options, sizeof(options));
-	options_drop(&options, dropped, session->target, &session->identity.address);
-	options_change(&options, requested);
-	shared = options_share(session->nexus.manager, &options);
-	before = session->options;
-	session->options = shared;
-	if (!options_contain(session->nexus.manager, before, &auth))
+	session->options = options_share(manager, options);
+	if (!options_same_credentials(manager, before, options))
 		previous_credentials_save(session, before);
 	options_unshare(before);
 	session_note_auth(session);
+	if (session->nexus.auth.next < auth_before)
+		map_place_weaker_paths(&session->nexus, auth_before);
 	session_apply_timers(session);
 	if (session->kept_for_boot)
 		login_keep_for_boot(session);
@@ -89,6 +82,17 @@ void session_change_options(struct session *session, const struct store_options 
 		session_cancel_login(session);
 		session_connect(session, true);
 	}
+}
+
+void session_change_options(struct session *session, const struct store_options *requested,
+			    uint32_t dropped)
+{
+	struct store_options options;
+
+	memcpy(&options, session->options, sizeof(options));
+	options_drop(&options, dropped, session->target, &session->identity.address);
+	options_change(&options, requested);
+	session_replace_options(session, &options);
 }
 
 void sessions_inherit(struct manager *manager)

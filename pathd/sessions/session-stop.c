@@ -95,7 +95,7 @@ void session_free(struct session *session)
 	}
 	commands_release(&session->login_commands);
 	command_release(session->logout_command);
-	previous_credentials_discard(session);
+	login_release_records(session);
 	sd_event_source_disable_unref(session->retry.timer);
 	free(session->link.negotiated);
 	free(session->link.moved_to);

@@ -24,6 +24,20 @@ void session_set_interface(struct session *session, const char *from)
 	snprintf(identity->from, sizeof(identity->from), "%s", from);
 }
 
+/* Keeps the sessions of @target sorted by slot. */
+static void add_to_target(struct session *session, struct target *target, uint32_t slot)
+{
+	struct list *next = &target->sessions;
+	struct session *other;
+
+	list_for_each(other, &target->sessions, of_target)
+		if (other->identity.slot > slot) {
+			next = &other->of_target;
+			break;
+		}
+	list_insert_between(&session->of_target, next->prev, next);
+}
+
 int session_new(struct manager *manager, const struct session_request *request,
 		struct session **out, struct fault *fault)
 {
@@ -62,7 +76,7 @@ int session_new(struct manager *manager, const struct session_request *request,
 	admission_request_init(&session->admission, &request->target->logins_running,
 			       session_on_admitted);
 	request->target->session_count++;
-	list_append(&request->target->sessions, &session->of_target);
+	add_to_target(session, request->target, request->slot);
 	list_append(&manager->sessions->all, &session->node);
 	code = nexus_init(manager, &session->nexus, NEXUS_ISCSI,
 			  isids_number(manager->isids, request->target->name, request->slot),

@@ -85,6 +85,8 @@ void options_for_session(const struct target *target, const struct iscsi_address
  */
 void session_change_options(struct session *session, const struct store_options *requested,
 			    uint32_t dropped);
+/** Like session_change_options(), but replaces all options. */
+void session_replace_options(struct session *session, const struct store_options *options);
 /**
  * Updates the inherited options of all sessions after the options of a portal or target have
  * changed.
@@ -396,6 +398,10 @@ void login_note_connected(const struct session *session);
  * for its slot.
  */
 void login_claim_records(struct session *session);
+/** Returns the previous credentials of an ending session to its persistent login, if it has one. */
+void login_release_records(struct session *session);
+/** Deletes the persistent logins of @target that a command has just created. The sessions remain. */
+void logins_drop_new(struct target *target);
 /**
  * Writes a login record with the same lifetime (persistent or boot-scoped) as the session's own.
  * @is_previous: this is an additional record that holds previous credentials
@@ -426,8 +432,11 @@ void previous_credentials_save(struct session *session, const struct store_optio
  * changed.
  */
 void previous_credentials_store(struct session *session);
-/** Drops the previous credentials, if any. Their record is deleted unless the daemon is exiting. */
-void previous_credentials_discard(struct session *session);
+/** Like previous_credentials_save(), for a stored login that has no session. */
+void previous_credentials_save_in_record(struct login_record *record,
+					 const struct store_options *options);
+/** Drops the credentials, if any. Their record is deleted unless the daemon is exiting. */
+void previous_credentials_free(struct manager *manager, struct previous_credentials *previous);
 /** Called before the default target secret for mutual CHAP changes to @next (length 0: none). */
 void previous_secret_on_change(struct manager *manager, const struct secret_sealed *next);
 /**

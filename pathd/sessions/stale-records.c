@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "core/removed.h"
 #include "maps/records/expiry.h"
 #include "maps/identity/identity.h"
 #include "maps/luns/luns.h"
@@ -52,7 +51,6 @@ static void delete_isid(void *manager, const struct store_isid *isid)
 
 	strcpy(changes[1].session_number.target_name, isid->target_name);
 	manager_store(manager, changes, ARRAY_SIZE(changes), NULL, NULL);
-	removed_note(manager, "session of", isid->target_name);
 }
 
 static void delete_luns(struct manager *manager, const char *target_name)
@@ -170,10 +168,4 @@ void stale_records_expire(struct manager *manager)
 		snprintf(name, sizeof(name), "%s", expiry_next_target(manager));
 		purge_target(manager, name);
 	}
-}
-
-bool target_had_session(const struct manager *manager, const char *name)
-{
-	return isids_has_target(manager->isids, name) ||
-	       was_removed_earlier(manager, "session of", name);
 }

@@ -13,5 +13,3 @@ void stale_records_on_logout(const struct target *target);
 void stale_records_purge(struct manager *manager, struct map_record *record);
 /** Deletes the records that have expired. Call it at the end of an event loop iteration. */
 void stale_records_expire(struct manager *manager);
-/** Returns whether pathd remembers a session to the target, so that its name is not a typo. */
-bool target_had_session(const struct manager *manager, const char *name);

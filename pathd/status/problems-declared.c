@@ -3,9 +3,11 @@
 #include <errno.h>
 
 #include "commands/internal.h"
+#include "commands/reload/declared.h"
 #include "commands/required-disks.h"
 #include "config/config-objects.h"
 #include "connect/ipsec/ipsec.h"
+#include "maps/records/records.h"
 #include "problems.h"
 
 /*
@@ -20,14 +22,14 @@ static bool is_logged_out(const struct login_record *record)
 
 /* @portal is the missing portal if others have sessions; otherwise "". */
 static void add_missing_login(struct problem_list *list, const struct config_object *declared,
-			      const char *portal, bool known)
+			      const char *target, const char *portal, bool known)
 {
 	const struct problem_report report = {
 		PROBLEM_LOGIN,
-		declared->name,
+		target,
 		.hint = known ? "run `pathctl reload` to log in"
-			      : "check the name against `pathctl target list`; run `pathctl portal "
-				"refresh` to repeat discovery",
+			      : "check the name against `pathctl target list`, and the array's "
+				"access list; pathd repeats the discovery",
 		.code = ENOTCONN,
 	};
 
@@ -44,7 +46,7 @@ static void add_other_adapter(struct problem_list *list, const struct config_obj
 	const uint32_t wanted = login_value(&declared->login.values, LOGIN_ADAPTER, used);
 	const struct problem_report report = {
 		PROBLEM_LOGIN,
-		declared->name,
+		session->target->name,
 		.hint = "run `pathctl logout` for one portal at a time, each followed by `pathctl reload`",
 		.code = EOPNOTSUPP,
 	};
@@ -55,33 +57,73 @@ static void add_other_adapter(struct problem_list *list, const struct config_obj
 			    login_adapters[used]);
 }
 
+static void add_held_login(struct problem_list *list, const struct login_record *record)
+{
+	const struct problem_report report = {
+		PROBLEM_LOGIN,
+		record->target->name,
+		.hint = "restore its declaration, or release the volume that `pathctl reload` names; "
+			"pathd then logs out",
+		.code = EBUSY,
+	};
+
+	problem_add(list, &report,
+		    "has sessions that are no longer in the configuration, but a volume needs them");
+}
+
+static void add_silent_portal(struct problem_list *list, const struct config_object *declared)
+{
+	const struct problem_report report = {
+		PROBLEM_DISCOVERY,
+		declared->name,
+		.hint = "grant this host (`pathctl node show`) access on the array; pathd repeats "
+			"the discovery",
+		.code = ENOTCONN,
+	};
+
+	problem_add(list, &report, "reports no target, although %s:%u declares a login to all",
+		    declared->file, declared->line);
+}
+
 void missing_logins_add(struct manager *manager, struct problem_list *list)
 {
-	const struct config_objects *config_objects = manager->setup.config->config_objects;
+	const struct config *config = manager->setup.config;
 	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	const struct login_record *record;
 
-	for (size_t i = 0; config_objects && i < config_objects->count; i++) {
-		const struct config_object *declared = &config_objects->all[i];
-		const struct login_record *record;
-		const struct target *target;
-		bool known;
+	config_for_each_object(declared, config, CONFIG_OBJECT_LOGIN) {
+		const struct target *target = target_find(manager, declared->name);
 
-		if (declared->kind != CONFIG_OBJECT_LOGIN)
+		if (!target || list_empty(&target->sessions))
+			add_missing_login(list, declared, declared->name, "",
+					  target && !list_empty(&target->instances));
+	}
+	config_for_each_object(declared, config, CONFIG_OBJECT_PORTAL) {
+		const struct portal *source = declared_portal(manager, declared);
+
+		if (declared->login.all_targets && source && source->state == MANAGER_PORTAL_OK &&
+		    source->instance_count == 0)
+			add_silent_portal(list, declared);
+	}
+	list_for_each(record, &manager->sessions->login_records, node) {
+		const struct config_object *declared;
+
+		if (!record->file[0])
 			continue;
-		target = target_find(manager, declared->name);
-		known = target && !list_empty(&target->instances);
-		if (!target || list_empty(&target->sessions)) {
-			add_missing_login(list, declared, "", known);
+		if (record->is_held && !declared_has_record(record)) {
+			add_held_login(list, record);
 			continue;
 		}
-		list_for_each(record, &target->login_records, of_target)
-			if (is_logged_out(record))
-				add_missing_login(list, declared,
-						  iscsi_address_format(&record->address, false,
-								       portal),
-						  known);
-			else if (record->file[0] && login_session(record))
-				add_other_adapter(list, declared, login_session(record));
+		declared = declared_section(record->target);
+		if (!declared)
+			continue;
+		if (login_session(record))
+			add_other_adapter(list, declared, login_session(record));
+		else if (is_logged_out(record) && (declared->kind == CONFIG_OBJECT_PORTAL ||
+						   !list_empty(&record->target->sessions)))
+			add_missing_login(list, declared, record->target->name,
+					  iscsi_address_format(&record->address, false, portal),
+					  true);
 	}
 }
 
@@ -108,10 +150,33 @@ void ipsec_add_config_problems(struct manager *manager, struct problem_list *lis
 	}
 }
 
-size_t required_disks_add_problems(const struct manager *manager, struct problem_list *list)
+struct problem_draft *problem_add_required(struct problem_list *list,
+					   const struct config_object *section, const char *name)
+{
+	const struct problem_report report = {
+		PROBLEM_MAP,
+		name,
+		.code = ENETDOWN,
+		.io = PROBLEM_IO_STALLED,
+		.hint = "check its WWID and the array's LUN mapping; if it is no longer needed, "
+			"delete `required` there, and run `pathctl reload`",
+	};
+
+	return problem_add(list, &report, "required by %s:%u, but missing", section->file,
+			   section->line);
+}
+
+size_t required_disks_add_problems(struct manager *manager, struct problem_list *list)
 {
 	size_t missing = 0;
 
+	config_for_each_object(section, manager->setup.config, CONFIG_OBJECT_MAP) {
+		if (!map_section_is_awaited(manager, section))
+			continue;
+		problem_add_required(list, section,
+				     *section->map.name ? section->map.name : section->name);
+		missing++;
+	}
 	for (size_t i = 0; i < manager->operations->required_disk_count; i++) {
 		const struct problem_report report = {
 			PROBLEM_DISK,

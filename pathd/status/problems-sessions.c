@@ -509,6 +509,16 @@ static struct problem_draft *add_shared_subnet(struct problem_list *list,
 			   "no portal responds through it, but %s in the same subnet works", other);
 }
 
+/* Many arrays also omit a portal while its controller restarts, so only the administrator knows. */
+static bool is_retired(const struct finding *finding)
+{
+	const struct session *session = nexus_session(finding->nexus);
+
+	return session && is_down(finding->nexus) &&
+	       finding->diagnosis.symptom != SYMPTOM_INTERFACE && session->identity.all_portals &&
+	       target_omits(session->target, &session->identity.address);
+}
+
 static struct problem_draft *add_finding(struct problem_list *list, const struct finding *finding)
 {
 	static const enum problem_kind kinds[SCOPE_COUNT] = {
@@ -521,7 +531,7 @@ static struct problem_draft *add_finding(struct problem_list *list, const struct
 	const enum scope scope = finding->diagnosis.scope;
 	const struct session *session = nexus_session(finding->nexus);
 	const char *reason = finding->fault.text;
-	char object[ISCSI_NAME_SIZE] = "";
+	char object[ISCSI_NAME_SIZE] = "", hint[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 120];
 	struct problem_report report = problem_report_of(kinds[scope], object, &finding->fault);
 
 	if (fault_is_shortage(&finding->fault))
@@ -549,6 +559,12 @@ static struct problem_draft *add_finding(struct problem_list *list, const struct
 			"the connection was closed; the target accepts logins, but old writes must finish first";
 		report.hint =
 			"the path returns after the write drain; check the target's log for the cause";
+	} else if (is_retired(finding)) {
+		snprintf(hint, sizeof(hint),
+			 "the target no longer lists this portal; if that is permanent, run "
+			 "`pathctl logout %s --portal %s --persistent`",
+			 session->target->name, session->nexus.portal);
+		report.hint = hint;
 	} else if (scope == SCOPE_INTERFACE && symptom == SYMPTOM_NO_ROUTE) {
 		reason = "no route to the portals";
 	} else if (scope == SCOPE_INTERFACE && symptom == SYMPTOM_NO_RESPONSE) {

@@ -54,9 +54,12 @@ void disk_problems_add(struct manager *manager, struct problem_list *list,
 /* problems-declared.c */
 /** ipsec_add_config_problems - report each section that ipsec_apply_config() has skipped. */
 void ipsec_add_config_problems(struct manager *manager, struct problem_list *list);
-/** Reports the required plain disks that are missing, and returns their number. */
-size_t required_disks_add_problems(const struct manager *manager, struct problem_list *list);
-/** Adds the logins that a configuration file declares, but that have no session at all. */
+/** Reports the required volumes that are missing and have no record, and returns their number. */
+size_t required_disks_add_problems(struct manager *manager, struct problem_list *list);
+/** Reports that the map @name is missing, although its @section requires it. */
+struct problem_draft *problem_add_required(struct problem_list *list,
+					   const struct config_object *section, const char *name);
+/** Adds the declared logins that have no session, and those that remain although undeclared. */
 void missing_logins_add(struct manager *manager, struct problem_list *list);
 
 /** Returns the one problem for local shortages. @reason applies if the shortage has ended. */

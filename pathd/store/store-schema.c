@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * Creates and upgrades the database. store-table.c describes the current form of the tables. Every
- * change to them needs a new VERSION, except for a new login option. A change to an existing table
- * also needs an entry in steps[], and a new VERSION needs a dump in tests/unit/pathd/store/formats/.
+ * change to them needs a new VERSION, except for a column that an older pathd can ignore, such as a
+ * login option. A change to an existing table also needs an entry in steps[], and a new VERSION needs
+ * a dump in tests/unit/pathd/store/formats/.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -236,6 +237,8 @@ int store_migrate(sqlite3 *database, int version, const struct machine *machine,
 		  struct fault *fault)
 {
 	if ((version != VERSION && change_version(database, version, machine, fault) < 0) ||
+	    sql_add_column(database, "node", "copied_name", "TEXT NOT NULL DEFAULT ''", fault) <
+		    0 ||
 	    add_option_columns(database, "portals", fault) < 0 ||
 	    add_option_columns(database, "targets", fault) < 0)
 		return fault->code;

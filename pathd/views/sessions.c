@@ -121,7 +121,7 @@ static struct json_object *describe_option(const struct session *session,
  */
 static bool uses_previous_credentials(const struct session *session)
 {
-	return session->previous.options && session->nexus.number != 0;
+	return session->previous.credentials.options && session->nexus.number != 0;
 }
 
 /*
@@ -149,7 +149,7 @@ static const char *auth_of(const struct session *session, const struct store_opt
 static void put_auth(struct json_object *out, const struct session *session)
 {
 	const struct store_options *options = uses_previous_credentials(session)
-						      ? session->previous.options
+						      ? session->previous.credentials.options
 						      : session->options;
 
 	put_text(out, "initiator", session->identity.initiator_name);

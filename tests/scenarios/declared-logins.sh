@@ -50,7 +50,7 @@ tgt --op delete --mode account --user alice
 tgt_chap 1 alice another-secret
 secret=new-secret
 write_shared_config
-reload "reload applies a rotated secret" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged in"
+reload "reload applies a rotated secret" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: updated"
 for session in $(ctl session list --names); do
 	check "session $session is dropped" ctl session drop "$session"
 done
@@ -128,7 +128,7 @@ printf '%s\n' "[map $wwid]" "name = again" >>"$storage"
 reload "a map restored with its login gets its new name in the same reload" "^map data: renamed"
 write_shared_config
 printf 'sessions = 2\nqueue-depth = 16\n' >>"$storage"
-reload "reload with sessions = 2 logs in" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: logged in"
+reload "reload with sessions = 2 updates the login" "^login $iqn at 127.0.0.1:${tgt_ports[0]}: updated"
 equals "sessions = 2 creates two sessions per portal" "$(sessions_up)" 4
 equals "all sessions have the declared queue-depth" "$(logins ".queue_depth == 16")" 4
 write_shared_config

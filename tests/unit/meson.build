@@ -158,6 +158,7 @@ unit_tests = {
   'pathd/commands/test-login-command' : {'deps' : with_manager},
   'pathd/commands/test-login-interfaces' : {'deps' : with_manager},
   'pathd/commands/test-logout' : {'deps' : with_manager},
+  'pathd/commands/reload/test-reload-convergence' : {'deps' : with_manager},
   'pathd/commands/reload/test-reload' : {'deps' : with_manager},
   'pathd/config/test-config' : {'deps' : [config_dep]},
   'pathd/config/test-config-example' : {

@@ -124,32 +124,38 @@ static bool ends_at_reboot(struct context *context, const char *target, struct j
 	return false;
 }
 
-/* The advice names a portal if the target has other sessions, which it must not end. */
+/*
+ * The advice names a portal if the target has other sessions, which it must not end.
+ * @target: NULL for all targets
+ */
 static void note_retries(struct context *context, const char *target)
 {
 	cleanup(json_putp) struct json_object *reply = query_sessions(context, target);
-	const char *portal = NULL;
+	struct json_object *failed = NULL;
 	bool has_others = false;
 
 	for (size_t i = 0; i < length_of(reply, "sessions"); i++) {
 		struct json_object *session = element_of(reply, "sessions", i);
 
 		if (flag_of(session, "persistent") && number_of(session, "logins") == 0)
-			portal = text_of(session, "portal");
+			failed = session;
 		else
 			has_others = true;
 	}
-	if (portal)
+	if (failed)
 		report_note(
 			context,
 			"note: the login stays stored, and pathd keeps retrying it; to remove it, "
 			"run `pathctl logout %s%s%s --persistent`",
-			target, has_others ? " --portal " : "", has_others ? portal : "");
+			target ?: text_of(failed, "target"), has_others ? " --portal " : "",
+			has_others ? text_of(failed, "portal") : "");
 }
 
 static enum status log_in_with_daemon(struct context *context, const struct arguments *arguments)
 {
 	cleanup(json_putp) struct json_object *reply = NULL;
+	const bool all = arguments_flag(arguments, "all");
+	const char *target = all ? NULL : arguments_word(arguments, 0);
 	struct json_object *parameters = json_object_new_object();
 	enum status status = add_login_options(context, arguments, parameters);
 
@@ -157,7 +163,10 @@ static enum status log_in_with_daemon(struct context *context, const struct argu
 		json_object_put(parameters);
 		return status;
 	}
-	json_add_text(parameters, "target", arguments_word(arguments, 0));
+	json_add_text(parameters, all ? "discovery_portal" : "target",
+		      arguments_word(arguments, 0));
+	if (all)
+		json_add_flag(parameters, "everything", true);
 	add_option_values(parameters, "portals", arguments, "portal");
 	add_option_values(parameters, "from", arguments, "from");
 	add_option_values(parameters, "lun_names", arguments, "lun-name");
@@ -172,10 +181,9 @@ static enum status log_in_with_daemon(struct context *context, const struct argu
 		return log_in_through_hba(context, arguments);
 	status = report_devices(context, reply, NULL);
 	if (!context->json && status != STATUS_DONE && arguments_flag(arguments, "persistent"))
-		note_retries(context, arguments_word(arguments, 0));
+		note_retries(context, target);
 	if (!context->json && !arguments_flag(arguments, "persistent") &&
-	    !arguments_flag(arguments, "persistent-only") &&
-	    ends_at_reboot(context, arguments_word(arguments, 0), reply))
+	    !arguments_flag(arguments, "persistent-only") && ends_at_reboot(context, target, reply))
 		report_note(
 			context,
 			"note: this login ends at the next reboot; to keep it, add --persistent");
@@ -185,10 +193,16 @@ static enum status log_in_with_daemon(struct context *context, const struct argu
 static enum status run_login(struct context *context, const struct arguments *arguments)
 {
 	const char *adapter = arguments_value(arguments, "adapter");
+	const bool is_hba = adapter && strcmp(adapter, "sw0") != 0 && strcmp(adapter, "iser") != 0;
+	const bool all = arguments_flag(arguments, "all");
 
-	if (adapter && strcmp(adapter, "sw0") != 0 && strcmp(adapter, "iser") != 0)
-		return log_in_through_hba(context, arguments);
-	return log_in_with_daemon(context, arguments);
+	if (!all && arguments->word_count == 0)
+		return usage_error(context, nullptr, "missing TARGET or --all");
+	if (all && (is_hba || arguments_flag(arguments, "lun-name")))
+		return usage_error(context, "log in to each target separately",
+				   "--all cannot be combined with --lun-name or an HBA");
+	return is_hba ? log_in_through_hba(context, arguments)
+		      : log_in_with_daemon(context, arguments);
 }
 
 static enum status log_out(struct context *context, const struct arguments *arguments)
@@ -220,9 +234,8 @@ static enum status delete_persistent(struct context *context, const struct argum
 			    "no matching persistent login");
 }
 
-/* Reports only a refusal. pathd does not know the target of an HBA that is logged out. */
-static enum status check_logout(struct context *context, const struct arguments *arguments,
-				bool *is_known)
+/* Reports only a refusal. */
+static enum status check_logout(struct context *context, const struct arguments *arguments)
 {
 	cleanup(json_putp) struct json_object *reply = NULL;
 	struct json_object *parameters = json_object_new_object();
@@ -232,8 +245,7 @@ static enum status check_logout(struct context *context, const struct arguments 
 	json_add_text(parameters, "portal", arguments_value(arguments, "portal"));
 	json_add_flag(parameters, "force", arguments_flag(arguments, "force"));
 	json_add_flag(parameters, "dry_run", true);
-	status = try_method(context, "Logout", parameters, "session-not-found", &reply);
-	*is_known = reply != NULL;
+	status = call_method(context, "Logout", parameters, &reply);
 	if (status == STATUS_DONE && has(reply, "fault"))
 		return report_results(context, reply, "results", NULL);
 	return status;
@@ -243,7 +255,6 @@ static enum status check_logout(struct context *context, const struct arguments 
 static enum status run_logout(struct context *context, const struct arguments *arguments)
 {
 	const bool stays = arguments_flag(arguments, "persistent-only");
-	bool is_known, has_records = false;
 	enum status status;
 
 	if (!stays && !arguments_flag(arguments, "persistent"))
@@ -255,16 +266,14 @@ static enum status run_logout(struct context *context, const struct arguments *a
 			"cannot delete a persistent login without a target, or with --session, --all or --dry-run");
 	if (stays)
 		return delete_persistent(context, arguments);
-	status = check_logout(context, arguments, &is_known);
-	if (status == STATUS_DONE && is_known)
+	status = check_logout(context, arguments);
+	if (status == STATUS_DONE)
 		status = delete_persistent(context, arguments);
 	/* Not with --persistent-only, which `pathctl import --revert` uses to leave a login to iscsid. */
 	if (status == STATUS_DONE)
 		status = offload_delete_persistent(context, arguments_word(arguments, 0),
-						   arguments_value(arguments, "portal"),
-						   &has_records);
-	return status == STATUS_DONE && (is_known || !has_records) ? log_out(context, arguments)
-								   : status;
+						   arguments_value(arguments, "portal"));
+	return status == STATUS_DONE ? log_out(context, arguments) : status;
 }
 
 /* Consumes @parameters. */
@@ -289,6 +298,8 @@ static enum status run_rescan(struct context *context, const struct arguments *a
 }
 
 static const struct option_spec login_options[] = {
+	{ "all", NULL, "log in to all targets, or to all that the discovery PORTAL reports",
+	  false },
 	{ "portal", "ADDRESS", "log in only through this portal", true },
 	{ "no-discovery", NULL,
 	  "accept a target and portals that have not been discovered (use with --portal)", false },
@@ -316,13 +327,13 @@ static const struct option_spec rescan_options[] = {
 };
 
 static const struct verb login_verbs[] = {
-	{ "", "TARGET", 1, 1, "Log in to a target through all of its portals",
+	{ "", "[TARGET|PORTAL]", 0, 1, "Log in to a target through all of its portals",
 	  "Creates one session for each known portal of the target, or for each --portal. "
 	  "With --from, creates one for each interface; `all` selects the interfaces that "
 	  "have the portal on their link. Existing sessions stay connected, and most options "
 	  "apply to them at their next login.\n\n"
 	  "With --persistent, the login is stored first. If it fails, pathd retries it until "
-	  "you log out.\n\n"
+	  "you log out, unless it is new and the target rejects its credentials.\n\n"
 	  "CHAP is used if a secret is set. Secrets are read from a file or standard input, "
 	  "never from the command line.",
 	  login_options, run_login },

@@ -213,7 +213,7 @@ enum status offload_log_in(struct context *context, const struct arguments *argu
 /* ---- logouts ---- */
 
 enum status offload_delete_persistent(struct context *context, const char *target,
-				      const char *portal, bool *found)
+				      const char *portal)
 {
 	const struct login login = { .target = target,
 				     .portal = portal,
@@ -238,7 +238,6 @@ enum status offload_delete_persistent(struct context *context, const char *targe
 		result = json_object_new_object();
 		json_add_text(result, "what", name);
 		json_object_array_add(login.results, result);
-		*found = true;
 		set_outcome(result, "node.startup of open-iscsi set to manual",
 			    original_run(NODE(node, name), SET_STARTUP("manual"), &fault), &fault);
 	}

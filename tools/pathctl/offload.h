@@ -21,9 +21,8 @@ void offload_log_out(struct context *context, struct json_object *reply);
 /**
  * offload_delete_persistent - set the target's node records to a manual startup, except those for TCP.
  * @portal: NULL selects all portals
- * @found: set to true if there is such a record with an automatic startup
  *
  * Blocks, and prints a result for each record that it changes.
  */
 enum status offload_delete_persistent(struct context *context, const char *target,
-				      const char *portal, bool *found);
+				      const char *portal);

@@ -286,8 +286,11 @@ static const struct option_spec status_options[] = {
 
 static enum status run_reload(struct context *context, const struct arguments *arguments)
 {
-	struct json_object *reply = NULL;
-	enum status status = call_method(context, "Reload", NULL, &reply);
+	const bool dry_run = arguments_flag(arguments, "dry-run");
+	const char *unchanged = dry_run ? "nothing would change" : "nothing changed";
+	cleanup(json_putp) struct json_object *reply = NULL;
+	enum status status = call_method(context, dry_run ? "PreviewReload" : "Reload", NULL,
+					 &reply);
 
 	if (status != STATUS_DONE)
 		return status;
@@ -295,10 +298,18 @@ static enum status run_reload(struct context *context, const struct arguments *a
 		fprintf(context->screen.out, "restart pathd to apply the change of %s\n",
 			text_of(reply, "needs_restart"));
 	status = report_results(context, reply, "changes",
-				has(reply, "needs_restart") ? NULL : "nothing changed");
-	json_object_put(reply);
+				has(reply, "needs_restart") ? NULL : unchanged);
+	for (size_t i = 0; i < length_of(reply, "warnings"); i++)
+		report_note(context, "warning: %s: %s",
+			    text_of(element_of(reply, "warnings", i), "what"),
+			    text_of(element_of(reply, "warnings", i), "reason"));
 	return status;
 }
+
+static const struct option_spec reload_options[] = {
+	{ "dry-run", NULL, "only print what would change", false },
+	{ 0 },
+};
 
 static const struct verb status_verbs[] = {
 	{ "", "", 0, 0, "Show the overall state and any problems", NULL, status_options,
@@ -310,7 +321,7 @@ static const struct verb reload_verbs[] = {
 	{ "", "", 0, 0, "Reload and apply the configuration files",
 	  "Updates portals, logins and maps to match the files. If a file is invalid, nothing "
 	  "changes.",
-	  NULL, run_reload },
+	  reload_options, run_reload },
 	{ 0 },
 };
 

@@ -1,78 +1,94 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * The steps of a configuration reload: internal commands that create or remove what the
- * configuration files declare. See reload.c.
+ * A run applies the configuration files in phases. Each phase starts steps, which are ordinary
+ * commands, and the next phase begins when they have completed. reload.c lists the phases.
  */
 #pragma once
 
-#include "commands/login-interfaces.h"
-#include "config/config-objects.h"
+#include "declared.h"
 
-/** An internal command, issued for a reload or in the background. */
-struct reconcile_step {
-	struct list node; /* in manager->operations->config_steps */
+struct reconcile_run;
+typedef void (*reconcile_phase)(struct reconcile_run *run);
+
+struct reconcile_run {
+	struct list node; /* in manager->operations->config_runs */
 	struct manager *manager;
-	struct command *reload_command;    /* receives the result; NULL: none */
-	char target_name[ISCSI_NAME_SIZE]; /* target of a login or logout; otherwise "" */
-	char portal[ISCSI_ADDRESS_TEXT_SIZE];
-	uint64_t login_id; /* record that a logout deletes; 0: not a logout */
-	char object[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 16]; /* map step: the map's name */
-	const char *detail;                                          /* result text on success */
-	void (*on_success)(struct reconcile_step *step); /* called on success; or NULL */
-	bool call_on_failure;                            /* call ->on_success on failure too */
-	bool is_map_step; /* map steps run last, as logins may create maps */
+	struct command *command;     /* receives the results; NULL: it runs in the background */
+	const reconcile_phase *next; /* ends with NULL */
+	unsigned int pending;
+	bool dry_run;     /* the phases only report, and do not wait for each other */
+	bool adds_logins; /* a dry run has found that new LUNs may appear */
 };
 
-/** Creates a step with the success text @detail. The step holds @reload_command. */
-struct reconcile_step *reconcile_step_new(struct manager *manager, struct command *reload_command,
-					  const char *detail);
-void reconcile_step_free(struct reconcile_step *step);
+struct reconcile_step {
+	struct list node; /* in manager->operations->config_steps */
+	struct reconcile_run *run;
+	char target_name[ISCSI_NAME_SIZE]; /* target of a login or logout; otherwise "" */
+	char portal[ISCSI_ADDRESS_TEXT_SIZE];
+	uint64_t login_id;        /* record that a logout deletes; 0: not a logout */
+	char map[PLANE_NAME_MAX]; /* the map that it changes, or "" */
+	char object[ISCSI_NAME_SIZE + ISCSI_ADDRESS_TEXT_SIZE + 16];
+	/* the result on success; NULL: the step changes nothing, and its error is only a warning */
+	const char *detail;
+	bool is_stored; /* the change remains even if the command fails */
+	void (*then)(struct reconcile_step *step, const struct fault *fault); /* may be NULL */
+};
+
+/** Starts a run, which consumes the caller's reference to @command. */
+void reconcile_run(struct manager *manager, struct command *command, bool dry_run,
+		   const reconcile_phase *phases);
+
+/** Creates a step that reports @detail, or @prediction in a dry run. @format names its object. */
+[[gnu::format(printf, 4, 5)]] struct reconcile_step *reconcile_step_new(struct reconcile_run *run,
+									const char *detail,
+									const char *prediction,
+									const char *format, ...);
 /** Returns the reply to pass to the step's command, which completes the step. */
 struct manager_reply reconcile_step_reply(struct reconcile_step *step);
-/**
- * Handles the return @code of the step's command: completes the step if the command could not
- * start.
- */
+/** Completes the step if its command has returned a negative @code. */
 void reconcile_step_started(struct reconcile_step *step, int code, const struct fault *fault);
 /** Completes and frees the step @owner. @fault is NULL on success. */
 void reconcile_step_done(void *owner, const struct fault *fault);
 /**
- * Continues the reload @reload_command after a step. Starts the map steps once, after the last
- * portal or login step, because logins may create maps.
+ * Returns whether a step for this target and portal is pending.
+ * @login_id: a record to log out, which logouts of other records do not affect; or 0
  */
-void reconcile_continue(struct manager *manager, struct command *reload_command, bool is_map_step);
+bool reconcile_has_step(const struct manager *manager, const char *target_name, const char *portal,
+			uint64_t login_id);
+/** Reports a likely mistake in @section, which does not fail the run. */
+[[gnu::format(printf, 3, 4)]] void reconcile_warn(struct reconcile_run *run,
+						  const struct config_object *section,
+						  const char *format, ...);
 
-/**
- * Declared login options in the form that a command uses. The secrets are in clear text until
- * reconcile_options_wipe().
- */
-struct reconcile_options {
-	struct manager_login_options options;
-	const char *from[LOGIN_INTERFACES_MAX];
-	struct secret secret;
-	struct secret target_secret;
-};
-
-/** Returns options that hold only the outgoing interfaces of @login. They point into @from. */
-struct manager_login_options reconcile_interfaces(const struct config_object_login *login,
-						  const char *from[LOGIN_INTERFACES_MAX]);
-void reconcile_options_wipe(struct reconcile_options *options);
-int reconcile_options_read(const struct manager *manager, const struct config_object *declared,
-			   struct reconcile_options *out, struct fault *fault);
-/** Returns true if @options already match what the configuration file declares in @declared. */
-bool reconcile_options_match(struct manager *manager, const struct store_options *options,
-			     const struct config_object *declared);
-/** Returns true if @declared needs no secret, or its secret file was read successfully. */
-bool reconcile_has_secrets(const struct config_object *declared);
+/* portals.c */
+void reconcile_remove_portals(struct reconcile_run *run);
+/** Adds and updates the declared portals. A reload also repeats the discovery of the others. */
+void reconcile_add_portals(struct reconcile_run *run);
+/** Returns whether a declared login or volume is missing that a discovery could provide. */
+bool reconcile_awaits_discovery(struct manager *manager);
 
 /* logins.c */
-/** Logs out and deletes the logins that are no longer declared in any configuration file. */
-void reconcile_remove_logins(struct manager *manager, struct command *reload_command);
-/**
- * Reports declared logins to unknown targets, whose names may be mistyped. Does nothing while a
- * step of @reload_command is pending, because a discovery may still find the target.
- */
-void reconcile_report_unknown(struct manager *manager, struct command *reload_command);
+void reconcile_add_logins(struct reconcile_run *run);
+/** The same after a background discovery, whose new addresses follow_portals() must accept. */
+void reconcile_add_discovered_logins(struct reconcile_run *run);
 
-/* reload.c */
-void reconcile_map_settings(struct manager *manager, struct command *reload_command);
+/* logouts.c */
+/** Removes the logins that are no longer declared, unless a volume needs them. */
+void reconcile_remove_logins(struct reconcile_run *run);
+/** At startup, removes those that nothing can need, before they reach their target. */
+void reconcile_cancel_logins(struct reconcile_run *run);
+/** Returns whether any login remains to be removed. */
+bool reconcile_has_surplus_logins(struct manager *manager);
+
+/* maps.c */
+void reconcile_rename_maps(struct reconcile_run *run);
+void reconcile_exclude_maps(struct reconcile_run *run);
+/** Returns whether any map with `use = no` remains to be removed. */
+bool reconcile_has_surplus_maps(const struct manager *manager);
+
+/* sections.c */
+/** Reports how the current configuration differs from @old, where no step would show that. */
+void reconcile_report_edits(struct manager *manager, const struct config *old,
+			    struct command *command, bool dry_run);
+/** Reports the sections that match no target, LUN or path. */
+void reconcile_report_unmatched(struct reconcile_run *run);

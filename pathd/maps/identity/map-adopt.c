@@ -32,7 +32,7 @@ void map_adopt_device(struct map *map)
 		return;
 	map_record_change(map->manager, record, &put.map);
 	manager_store(map->manager, &put, 1, NULL, NULL);
-	map_record_link_config(map->manager, record);
+	record->declared = map_record_section(map->manager, record);
 	map_read_config(map);
 	map_event(map, EVENT_MAP_CHANGED_EXTERNALLY, MANAGER_EVENT_NOTICE,
 		  "adopting the map with WWID %s that another program has created in place of %s",

@@ -73,7 +73,7 @@ static void declare(struct fixture *fixture)
 {
 	discover(fixture);
 	configure(fixture, DECLARED);
-	SUCCEEDS(fixture, (manager_apply_config(fixture->manager, &reply), 0));
+	SUCCEEDS(fixture, (manager_apply_config(fixture->manager, NULL, &reply), 0));
 }
 
 static void log_out(struct fixture *fixture, unsigned int portal)
@@ -163,6 +163,36 @@ static void moved_portal_of_a_declared_login_is_replaced(void **state)
 	list_portals(*state, 0x2);
 	declare(*state);
 	assert_follows_move(*state);
+}
+
+static void other_portal_reports_the_move_if_the_discovery_address_is_gone(void **state)
+{
+	struct fixture *fixture = *state;
+
+	start_with(fixture, 0x6, &persistent);
+	fixture->portals[0].behavior = FIXTURE_REFUSES;
+	lose_portal_1(fixture, 0xc);
+	RUN_UNTIL(fixture, events_named(fixture, "target-portal-replaced") == 1);
+	assert_logins(fixture, 2, 2, 2);
+}
+
+static void status_names_the_removal_of_an_unlisted_portal(void **state)
+{
+	struct fixture *fixture = *state;
+	char portal[32];
+
+	list_portals(fixture, 0x6);
+	declare(fixture);
+	lose_portal_1(fixture, 0x4);
+	run_for(fixture, 20);
+	assert_non_null(strstr(problem_field(fixture, 0, "hint"), "no longer lists this portal"));
+	SUCCEEDS(fixture, manager_persistent_remove(fixture->manager, FIXTURE_TARGET,
+						    fixture_portal_name(fixture, 1, portal), NULL,
+						    &reply, NULL));
+	log_out(fixture, 1);
+	SUCCEEDS(fixture, (manager_apply_config(fixture->manager, NULL, &reply), 0));
+	assert_logins(fixture, 1, 1, 1);
+	assert_int_equal(problem_count(fixture), 0);
 }
 
 static void portal_that_is_only_missing_is_kept(void **state)
@@ -395,6 +425,8 @@ int main(void)
 		BOTH_PLANES(new_portal_gets_the_settings_of_the_login),
 		BOTH_PLANES(moved_portal_is_replaced),
 		ROW(moved_portal_of_a_declared_login_is_replaced),
+		ROW(other_portal_reports_the_move_if_the_discovery_address_is_gone),
+		ROW(status_names_the_removal_of_an_unlisted_portal),
 		ROW(portal_that_is_only_missing_is_kept),
 		ROW(old_portal_is_kept_if_the_new_one_has_other_luns),
 		ROW(discovery_is_repeated_only_in_an_outage_and_backs_off),

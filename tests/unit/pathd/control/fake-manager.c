@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "manager/manager.h"
 
 #include "example.h"
 #include "fake-manager.h"
@@ -80,7 +81,23 @@ void manager_cancel_replies(struct manager *manager, const void *owner)
 		manager->reply = (struct manager_reply){ 0 };
 }
 
-void manager_apply_config(struct manager *manager, const struct manager_reply *reply)
+void manager_preview_config(struct manager *manager, const struct config *config,
+			    const struct manager_reply *reply)
+{
+	note(manager, "preview");
+	defer_reply(manager, reply, NULL);
+}
+
+int manager_login_all(struct manager *manager, const char *source, const char *const *portals,
+		      size_t portal_count, const struct manager_login_options *options,
+		      const struct manager_reply *reply, struct fault *fault)
+{
+	note(manager, "login all");
+	return defer_reply(manager, reply, fault);
+}
+
+void manager_apply_config(struct manager *manager, const struct config *old,
+			  const struct manager_reply *reply)
 {
 	note(manager, "fulfil");
 	defer_reply(manager, reply, NULL);

@@ -88,6 +88,49 @@ static void missing_and_unreadable_name_files_differ(void **state)
 	assert_int_equal(host_name_read("/dev/null/none", name, &fault), -ENOTDIR);
 }
 
+/* ---- clones ---- */
+
+#define TEMPLATE "iqn.2026-01.org.example:template"
+
+static void start_clone(struct fixture *fixture, const char *name_in_file)
+{
+	char line[128];
+
+	snprintf(line, sizeof(line), "InitiatorName=%s\n", name_in_file);
+	fixture->host_name_file = write_file(fixture, line);
+	fixture_restart_changed(fixture, "UPDATE node SET name = '" TEMPLATE
+					 "', machine = 'other', host = 'other'; "
+					 "UPDATE logins SET initiator_name = '" TEMPLATE "'");
+}
+
+static void clone_without_logins_gets_a_new_name(void **state)
+{
+	struct fixture *fixture = *state;
+
+	start_clone(fixture, TEMPLATE);
+	assert_string_not_equal(manager_node_name(fixture->manager), TEMPLATE);
+	assert_int_equal(problem_count(fixture), 0);
+	start_clone(fixture, "iqn.2026-01.org.example:regenerated");
+	assert_string_equal(manager_node_name(fixture->manager),
+			    "iqn.2026-01.org.example:regenerated");
+}
+
+static void copy_with_logins_is_reported_until_its_name_is_confirmed(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, &(struct manager_login_options){ .persistent = true });
+	start_clone(fixture, "iqn.2026-01.org.example:regenerated");
+	fixture_restart(fixture);
+	fixture_run(fixture, has_four_up);
+	assert_string_equal(manager_node_name(fixture->manager), TEMPLATE);
+	assert_non_null(strstr(problem_field(fixture, 0, "hint"), "node set --name " TEMPLATE));
+	assert_int_equal(manager_node_set_name(fixture->manager, TEMPLATE, NULL, NULL), 0);
+	fixture_restart(fixture);
+	fixture_run(fixture, has_four_up);
+	assert_int_equal(problem_count(fixture), 0);
+}
+
 /* ---- per-login initiator names ---- */
 
 #define LOGIN_INITIATOR "iqn.2026-01.org.example:pool"
@@ -176,6 +219,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROW(open_iscsi_name_is_imported_on_first_start_only),
 		ROW(name_is_generated_once),
+		ROW(clone_without_logins_gets_a_new_name),
+		ROW(copy_with_logins_is_reported_until_its_name_is_confirmed),
 		ROW(an_unusable_name_is_replaced),
 		ROW(per_login_name_survives_reconnect_and_reboot),
 		ROW(login_with_other_name_than_its_session_is_refused),

@@ -6,10 +6,10 @@
 #include "config/secrets.h"
 #include "manager-fixture.h"
 
-/** Loads @text as the new configuration. */
-static inline void load_config(struct fixture *fixture, const char *text)
+/** Returns the configuration in @text, with the fixture's own short timers. */
+static inline struct config *parse_config(const struct fixture *fixture, const char *text)
 {
-	struct config *before = fixture->config;
+	const struct config *before = fixture->config;
 	struct fault fault = { 0 };
 	struct config *loaded;
 
@@ -20,7 +20,15 @@ static inline void load_config(struct fixture *fixture, const char *text)
 		fail_msg("%s", fault.text);
 	loaded->claim.transports = before->claim.transports;
 	loaded->session = before->session;
-	fixture->config = loaded;
-	manager_reconfigure(fixture->manager, loaded);
+	return loaded;
+}
+
+/** Loads @text as the new configuration. */
+static inline void load_config(struct fixture *fixture, const char *text)
+{
+	struct config *before = fixture->config;
+
+	fixture->config = parse_config(fixture, text);
+	manager_reconfigure(fixture->manager, fixture->config);
 	config_free(before);
 }

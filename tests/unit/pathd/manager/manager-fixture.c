@@ -135,6 +135,26 @@ void fixture_restart_after(struct fixture *fixture, void (*between)(struct fixtu
 	open_all(fixture);
 }
 
+void fixture_boot(struct fixture *fixture, void (*between)(struct fixture *fixture),
+		  bool is_new_host)
+{
+	static const char *const files[] = { "pathd.db", "pathd.db-wal", "pathd.db.copy" };
+	char path[96];
+
+	close_all(fixture);
+	for (size_t i = 0; is_new_host && i < ARRAY_SIZE(files); i++) {
+		snprintf(path, sizeof(path), "%s/%s", fixture->state_dir, files[i]);
+		unlink(path);
+	}
+	memset(fixture->sessions, 0, sizeof(fixture->sessions));
+	memset(fixture->maps, 0, sizeof(fixture->maps));
+	fixture->kernel.found_count = 0;
+	assert_int_equal(secret_key_open(fixture->state_dir, &fixture->key, NULL), 0);
+	between(fixture);
+	secret_key_free(fixture->key);
+	open_all(fixture);
+}
+
 void fixture_restart_changed(struct fixture *fixture, const char *sql)
 {
 	char path[96];
@@ -221,6 +241,10 @@ static void on_part(void *owner, const struct manager_part *part)
 	struct fixture_command_result *result = owner;
 
 	assert_false(result->done);
+	result->warnings += part->warning;
+	if (part->warning)
+		return;
+	result->changed |= !part->unchanged;
 	result->parts++;
 	result->failed_parts += part->fault != NULL;
 	result->unneeded += part->unchanged;

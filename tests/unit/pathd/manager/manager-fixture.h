@@ -300,6 +300,12 @@ void fixture_free(struct fixture *fixture);
 void fixture_restart(struct fixture *fixture);
 /** Like fixture_restart(), but call @between while there is no manager. */
 void fixture_restart_after(struct fixture *fixture, void (*between)(struct fixture *fixture));
+/**
+ * Like fixture_restart_after(), but the kernel also loses its sessions and maps. The caller changes
+ * ->boot_id. @between can use ->key. With @is_new_host, the state database is deleted.
+ */
+void fixture_boot(struct fixture *fixture, void (*between)(struct fixture *fixture),
+		  bool is_new_host);
 /** Like fixture_restart(), but run @sql on the state database in between. */
 void fixture_restart_changed(struct fixture *fixture, const char *sql);
 
@@ -320,6 +326,8 @@ struct fixture_command_result {
 	bool done;
 	unsigned int parts;
 	unsigned int failed_parts;
+	bool changed; /* as in the reply to a reload */
+	unsigned int warnings;
 	unsigned int unneeded; /* parts that changed nothing */
 	int code;
 	int cause;

@@ -109,8 +109,8 @@ static int remove_one(struct fixture *fixture, size_t what, const char *name,
 	}
 }
 
-/* A repeated removal changes nothing. For a name that never existed, the error lists valid ones. */
-static void repeated_removal_succeeds_but_unknown_name_fails(void **state)
+/* A repeated removal changes nothing. Only a map name that never existed is an error. */
+static void removal_of_an_absent_object_succeeds(void **state)
 {
 	static const char *const wrong[] = { "192.0.2.7",
 					     "192.0.2.7",
@@ -132,7 +132,13 @@ static void repeated_removal_succeeds_but_unknown_name_fails(void **state)
 	fixture->portals_listed = 1;
 	fixture_log_in(fixture, &persistent);
 	add_target(fixture, portal);
-	for (size_t i = 0; i < ARRAY_SIZE(wrong); i++) {
+	for (size_t i = 0; i < 4; i++) {
+		assert_int_equal(remove_one(fixture, i, wrong[i], &result, NULL), 0);
+		fixture_wait(fixture, &result);
+		assert_int_equal(result.code, 0);
+		assert_int_equal(result.unneeded, 1);
+	}
+	for (size_t i = 4; i < ARRAY_SIZE(wrong); i++) {
 		struct fault fault = { 0 };
 
 		assert_int_equal(remove_one(fixture, i, wrong[i], &result, &fault), -ENOENT);
@@ -147,19 +153,24 @@ static void repeated_removal_succeeds_but_unknown_name_fails(void **state)
 }
 
 /* Otherwise the administrator would only notice the typo after pulling a cable. */
-static void a_logout_from_a_mistyped_target_is_an_error(void **state)
+static void a_logout_from_a_mistyped_target_suggests_the_name(void **state)
 {
 	const struct manager_session_selector which = { .target = "iqn.2026-01.org.example:rog" };
 	const struct manager_session_selector other = { .target =
 								"iqn.2026-01.org.example:another" };
 	struct fixture *fixture = *state;
-	struct fault fault = { 0 };
+	struct fixture_command_result result;
+	struct manager_reply reply = fixture_reply(&result);
 
 	fixture_log_in(fixture, NULL);
-	assert_int_equal(manager_logout(fixture->manager, &which, false, NULL, &fault), -ENOENT);
-	assert_non_null(strstr(fault.text, FIXTURE_TARGET));
-	assert_int_equal(manager_logout(fixture->manager, &other, false, NULL, &fault), -ENOENT);
-	assert_null(strstr(fault.text, FIXTURE_TARGET));
+	assert_int_equal(manager_logout(fixture->manager, &which, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_int_equal(result.unneeded, 1);
+	assert_non_null(strstr(result.last_detail, "did you mean " FIXTURE_TARGET));
+	reply = fixture_reply(&result);
+	assert_int_equal(manager_logout(fixture->manager, &other, false, &reply, NULL), 0);
+	fixture_wait(fixture, &result);
+	assert_string_equal(result.last_detail, "not logged in; the target is unknown");
 }
 
 static void new_portal_is_not_added_if_discovery_fails(void **state)
@@ -1140,8 +1151,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		ROW(portal_add_finds_the_target),
 		ROW(adding_a_portal_again_succeeds),
-		ROW(repeated_removal_succeeds_but_unknown_name_fails),
-		ROW(a_logout_from_a_mistyped_target_is_an_error),
+		ROW(removal_of_an_absent_object_succeeds),
+		ROW(a_logout_from_a_mistyped_target_suggests_the_name),
 		ROW(new_portal_is_not_added_if_discovery_fails),
 		ROW(discovery_is_retried_after_connection_failure),
 		ROW(discovery_is_retried_after_login_rejection),

@@ -91,7 +91,7 @@ static const struct row rows[] = {
 	{ "permanent rejection: later retries once a minute",
 	  { .age_ms = 3600000, KNOWN },
 	  ISCSI_LOGIN_RETRY_AUTH,
-	  60000,
+	  40000,
 	  15000,
 	  15000 },
 	{ "a small reconnect-max takes precedence",

@@ -649,12 +649,14 @@ static void read_error_is_not_reported_as_corruption(void **state)
 	reopen_after_sql(fixture,
 			 "ALTER TABLE node RENAME TO kept; CREATE VIEW node AS SELECT "
 			 "abs(-9223372036854775807 - 1) AS name, host_random, target_secret, "
-			 "next_login_id, file_secret, cluster_id, node_id, machine, host FROM kept");
+			 "next_login_id, file_secret, cluster_id, node_id, machine, host, "
+			 "copied_name FROM kept");
 	assert_int_equal(store_load(fixture->store, &image, &fault), -EIO);
 	store_close(fixture->store);
 	fixture->store = NULL;
 	execute(fixture, "DROP VIEW node; CREATE VIEW node AS SELECT next_login_id, "
-			 "abs(-9223372036854775807 - 1) AS machine, host, file_secret FROM kept");
+			 "abs(-9223372036854775807 - 1) AS machine, host, file_secret, "
+			 "copied_name FROM kept");
 	assert_int_equal(store_open(fixture->state_dir, &fixture->store, &fault), -EIO);
 }
 

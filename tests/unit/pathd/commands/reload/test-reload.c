@@ -15,7 +15,7 @@
 
 #include "base/array.h"
 #include "unit/pathd/manager/manager-config.h"
-#include "unit/pathd/manager/manager-fixture-checks.h"
+#include "unit/pathd/manager/manager-fixture-planes.h"
 #include "config/secrets.h"
 #include "config/config-objects.h"
 
@@ -25,7 +25,7 @@ static void begin_reload(struct fixture *fixture, const char *text,
 	const struct manager_reply reply = fixture_reply(result);
 
 	load_config(fixture, text);
-	manager_apply_config(fixture->manager, &reply);
+	manager_apply_config(fixture->manager, NULL, &reply);
 }
 
 static struct fixture_command_result reload(struct fixture *fixture, const char *text)
@@ -123,12 +123,6 @@ static void removed_file_keeps_lost_sessions_of_map_in_use(void **state)
 	for (unsigned int i = 0; i < FIXTURE_PORTALS; i++)
 		fixture->portals[i].behavior = FIXTURE_PORTAL_ACCEPTS;
 	fixture_run(fixture, has_four_up);
-}
-
-static int set_up_kernel(void **state)
-{
-	*state = fixture_new_kernel(NULL);
-	return 0;
 }
 
 /* With the kernel data plane, the users of a map are known only after an explicit check. */
@@ -253,7 +247,10 @@ static void a_file_binds_logins_to_interfaces(void **state)
 	assert_int_equal(reload(fixture, login_config(fixture, "from = lo\n")).parts, 0);
 	/* the address of lo */
 	assert_int_equal(reload(fixture, login_config(fixture, "from = 127.0.0.1\n")).parts, 0);
-	assert_int_equal(reload(fixture, login_config(fixture, "")).parts, 0);
+	assert_int_equal(reload(fixture, login_config(fixture, "")).code, 0);
+	assert_int_equal(bound_sessions(fixture), 0);
+	assert_int_equal(status_of(fixture).sessions_up, 4);
+	reload(fixture, login_config(fixture, "from = lo\n"));
 	reload(fixture, login_config(fixture, "from = nosuch0\n"));
 	assert_int_equal(bound_sessions(fixture), 0);
 }
@@ -333,8 +330,9 @@ static void shorter_no_path_timeout_starts_at_reload(void **state)
 	assert_int_equal(fixture_map(fixture, NULL)->no_path_timeout_ms, PLANE_NO_PATH_MS);
 }
 
-static struct fixture_command_result log_in(struct fixture *fixture,
-					    const struct manager_login_options *options, int code)
+static struct fixture_command_result log_in_by_command(struct fixture *fixture,
+						       const struct manager_login_options *options,
+						       int code)
 {
 	struct fixture_command_result result;
 	const struct manager_reply reply = fixture_reply(&result);
@@ -355,7 +353,7 @@ static void removed_file_keeps_logins_added_by_commands(void **state)
 	const struct manager_login_options two = { .persistent = true, .sessions = 2 };
 
 	reload(fixture, login_config(fixture, ""));
-	assert_int_equal(log_in(fixture, &two, 0).code, 0);
+	assert_int_equal(log_in_by_command(fixture, &two, 0).code, 0);
 	assert_int_equal(status_of(fixture).persistents, 5);
 	assert_int_equal(reload(fixture, "").code, 0);
 	assert_int_equal(status_of(fixture).sessions_up, 1);
@@ -365,19 +363,18 @@ static void removed_file_keeps_logins_added_by_commands(void **state)
 static void commands_cannot_change_declared_logins(void **state)
 {
 	struct fixture *fixture = *state;
-	const struct manager_login_options persistent = { .persistent = true };
 	const struct manager_login_options options = { .values = LOGIN_ONE(PATH_TIMEOUT, 1234) };
 	const struct manager_session_selector which = { .has_session = true, .session_id = 1 };
 
 	reload(fixture, login_config(fixture, ""));
-	log_in(fixture, &options, -EPERM);
+	log_in_by_command(fixture, &options, -EPERM);
 	assert_int_equal(manager_persistent_remove(fixture->manager, FIXTURE_TARGET, NULL, NULL,
 						   NULL, NULL),
 			 -EPERM);
-	log_in(fixture, &persistent, 0);
+	log_in_by_command(fixture, &persistent, 0);
 	assert_int_equal(manager_logout(fixture->manager, &which, true, NULL, NULL), 0);
 	fixture_run(fixture, NULL);
-	log_in(fixture, &persistent, 0);
+	log_in_by_command(fixture, &persistent, 0);
 	assert_int_equal(reload(fixture, login_config(fixture, "")).parts, 0);
 	fixture_restart(fixture);
 	fixture_run(fixture, has_four_up);
@@ -439,6 +436,153 @@ static void default_target_secret_leaves_existing_logins_alone(void **state)
 	assert_int_equal(reload(fixture, login_config(fixture, options)).parts, 0);
 }
 
+/* The fixture's target accepts any secret, but only one user name. */
+static const char *chap_config(struct fixture *fixture, const char *user)
+{
+	char options[160], path[96];
+
+	write_secret(fixture, "secret", "123456789abc", path);
+	snprintf(options, sizeof(options), "user = %s\nsecret-file = %s\n", user, path);
+	return login_config(fixture, options);
+}
+
+static void accept_only(struct fixture *fixture, const char *user)
+{
+	for (unsigned int i = 0; i < FIXTURE_PORTALS; i++) {
+		fixture->portals[i].user = user;
+		fixture->portals[i].open_discovery = true;
+	}
+}
+
+static void log_out_all(struct fixture *fixture)
+{
+	const struct manager_session_selector all = { .all = true };
+
+	assert_int_equal(manager_logout(fixture->manager, &all, false, NULL, NULL), 0);
+	RUN_UNTIL(fixture, status_of(fixture).sessions == 0);
+}
+
+static void removed_credentials_remain_as_a_fallback(void **state)
+{
+	struct fixture *fixture = *state;
+
+	accept_only(fixture, "alice");
+	reload(fixture, chap_config(fixture, "alice"));
+	assert_true(reload(fixture, login_config(fixture, "")).changed);
+	log_out_all(fixture);
+	reboot(fixture);
+	fixture_run(fixture, has_four_up);
+	assert_string_equal(fixture_session_field(fixture, 1, "auth"), "chap");
+}
+
+static void credentials_changed_without_a_session_keep_the_old_ones(void **state)
+{
+	struct fixture *fixture = *state;
+
+	accept_only(fixture, "alice");
+	reload(fixture, chap_config(fixture, "alice"));
+	log_out_all(fixture);
+	assert_int_equal(reload(fixture, chap_config(fixture, "mistyped")).code, 0);
+	reboot(fixture);
+	fixture_run(fixture, has_four_up);
+}
+
+static void declared_login_with_rejected_credentials_is_retried(void **state)
+{
+	struct fixture *fixture = *state;
+
+	accept_only(fixture, "alice");
+	assert_true(reload(fixture, chap_config(fixture, "bob")).code < 0);
+	accept_only(fixture, "bob");
+	fixture_run(fixture, has_four_up);
+}
+
+/* ---- access that the array grants later ---- */
+
+static bool has_one_or_more_up(struct fixture *fixture)
+{
+	return status_of(fixture).sessions_up > 0;
+}
+
+static void assert_logs_in_within_a_minute(struct fixture *fixture, const char *config,
+					   enum fixture_portal_behavior behavior)
+{
+	uint64_t granted_us;
+
+	fixture->spelling = "iqn.2026-01.org.example:other";
+	for (unsigned int i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = behavior;
+	load_config(fixture, config);
+	reboot(fixture);
+	for (unsigned int i = 0; i < 60; i++)
+		run_ms(fixture, 20000);
+	fixture->spelling = NULL;
+	for (unsigned int i = 0; i < FIXTURE_PORTALS; i++)
+		fixture->portals[i].behavior = FIXTURE_PORTAL_ACCEPTS;
+	granted_us = now_us(fixture);
+	fixture_run(fixture, has_one_or_more_up);
+	assert_true(now_us(fixture) - granted_us < 55000000);
+}
+
+static void target_that_is_listed_later_gets_its_login(void **state)
+{
+	assert_logs_in_within_a_minute(*state, login_config(*state, ""), FIXTURE_PORTAL_ACCEPTS);
+}
+
+static void discovery_that_is_allowed_later_leads_to_the_login(void **state)
+{
+	assert_logs_in_within_a_minute(*state, login_config(*state, ""), FIXTURE_DENIES);
+}
+
+static void login_that_is_allowed_later_succeeds(void **state)
+{
+	char text[128], portal[32];
+
+	snprintf(text, sizeof(text), "[login " FIXTURE_TARGET "]\nportal = %s\n",
+		 fixture_portal_name(*state, 0, portal));
+	assert_logs_in_within_a_minute(*state, text, FIXTURE_DENIES);
+}
+
+/* ---- path settings ---- */
+
+static void file_sets_roles_and_weights(void **state)
+{
+	struct fixture *fixture = *state;
+	const struct policy_path_setting setting = { .path_id = 1, .weight = 1 };
+	char text[800], first[32];
+
+	reload(fixture, login_config(fixture, ""));
+	fixture_portal_name(fixture, 0, first);
+	snprintf(text, sizeof(text), "%s[map %s]\npolicy = weighted-paths\nweight = %s=7\n",
+		 login_config(fixture, ""), fixture_map(fixture, NULL)->identity, first);
+	assert_int_equal(reload(fixture, text).warnings, 0);
+	assert_int_equal(fixture_map_path(fixture_map(fixture, NULL), 1)->weight, 7);
+	assert_int_equal(manager_policy_set(fixture->manager, "mpath0", NULL, &setting, 1, true,
+					    NULL, NULL),
+			 -EPERM);
+	snprintf(text, sizeof(text), "%s[map %s]\npolicy = round-robin-subset\nstandby = %s\n",
+		 login_config(fixture, ""), fixture_map(fixture, NULL)->identity, first);
+	assert_int_equal(reload(fixture, text).warnings, 0);
+	assert_true(fixture_map_path(fixture_map(fixture, NULL), 1)->group >
+		    fixture_map_path(fixture_map(fixture, NULL), 2)->group);
+	strcat(text, "weight = 192.0.2.1=3\n");
+	assert_int_equal(reload(fixture, text).warnings, 2); /* the portal and the policy */
+}
+
+static void excluded_map_is_removed_when_it_is_closed(void **state)
+{
+	struct fixture *fixture = *state;
+	char text[700];
+
+	reload(fixture, login_config(fixture, ""));
+	use_map(fixture, 1);
+	snprintf(text, sizeof(text), "%s[map %s]\nuse = no\n", login_config(fixture, ""),
+		 fixture_map(fixture, NULL)->identity);
+	assert_int_equal(reload(fixture, text).code, -EBUSY);
+	use_map(fixture, 0);
+	RUN_UNTIL(fixture, !fixture_map(fixture, NULL));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -461,6 +605,14 @@ int main(void)
 		ROW(commands_cannot_change_declared_logins),
 		ROW(file_restored_during_logout_restores_logins),
 		ROW(default_target_secret_leaves_existing_logins_alone),
+		ROW(removed_credentials_remain_as_a_fallback),
+		ROW(credentials_changed_without_a_session_keep_the_old_ones),
+		ROW(declared_login_with_rejected_credentials_is_retried),
+		ROW(target_that_is_listed_later_gets_its_login),
+		ROW(discovery_that_is_allowed_later_leads_to_the_login),
+		ROW(login_that_is_allowed_later_succeeds),
+		ROW(file_sets_roles_and_weights),
+		ROW(excluded_map_is_removed_when_it_is_closed),
 	};
 
 	return cmocka_run_group_tests_name("manager declared configuration", tests, NULL, NULL);
