@@ -41,7 +41,8 @@ int manager_login_all(struct manager *manager, const char *source, const char *c
 		      size_t portal_count, const struct manager_login_options *options,
 		      const struct manager_reply *reply, struct fault *fault)
 {
-	cleanup(freep) const char **own = memory_new_array(portal_count + 1, sizeof(*own));
+	cleanup(freep)
+		const char **own = (const char **)memory_new_array(portal_count + 1, sizeof(*own));
 	const struct portal *portal = nullptr;
 	struct iscsi_address address;
 	struct target *target, *after;

@@ -26,7 +26,13 @@ struct portal {
 	struct fault last_fault; /* code 0: none */
 	/* the error of ->address, while the discovery continues at another portal; code 0: none */
 	struct fault own_fault;
-	unsigned int detours; /* number of such discoveries, to vary their portal */
+	struct {
+		struct iscsi_address address;
+		char from[PLANE_INTERFACE_SIZE];
+		bool chap_is_optional;
+		struct fault chap_fault; /* why it is repeated without CHAP; code 0: it is not */
+	} attempt;                       /* the running SendTargets login */
+	unsigned int detours;            /* number of such discoveries, to vary their portal */
 	uint64_t discovered_us;
 	uint64_t started_ms;          /* monotonic start time of the last discovery */
 	unsigned int auth_attempt;    /* of the running discovery, for iscsi_chap_offer() */

@@ -216,6 +216,7 @@ bool portal_algorithms_left(const struct manager *manager, unsigned int attempt)
 
 static int run_send_targets(struct portal *portal, const struct iscsi_address *address,
 			    const char *from, struct fault *fault);
+static int start_attempt(struct portal *portal, struct fault *fault);
 
 /* Returns a working session of a target of @portal, at an address that runs no discovery itself. */
 static const struct nexus *find_detour(const struct portal *portal, unsigned int *skip)
@@ -263,6 +264,17 @@ static void start_send_targets(struct portal *portal)
 		portal_fail(portal, &fault);
 }
 
+/* LIO selects CHAP if it is offered, even if it has no secret for discovery, and then rejects it. */
+static bool retry_without_chap(struct portal *portal, const struct fault *fault)
+{
+	struct fault ignored = { 0 };
+
+	if (fault->cause != CAUSE_LOGIN_UNAUTHENTICATED || !portal->attempt.chap_is_optional)
+		return false;
+	portal->attempt.chap_fault = *fault;
+	return start_attempt(portal, &ignored) == 0;
+}
+
 static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login_retry retry,
 		    const struct fault *fault)
 {
@@ -274,14 +286,18 @@ static void on_done(void *owner, struct iscsi_discovery *found, enum iscsi_login
 		portal_result_begin(portal, found);
 		return;
 	}
-	if (portal->own_fault.code < 0) {
-		portal_fail(portal, &portal->own_fault);
-		return;
-	}
-	if (retry == ISCSI_LOGIN_RETRY_AUTH &&
-	    portal_algorithms_left(portal->manager, portal->auth_attempt)) {
+	if (portal->attempt.chap_fault.code < 0) {
+		fault = &portal->attempt.chap_fault;
+	} else if (retry == ISCSI_LOGIN_RETRY_AUTH && portal->own_fault.code == 0 &&
+		   portal_algorithms_left(portal->manager, portal->auth_attempt)) {
 		portal->auth_attempt++;
 		start_send_targets(portal);
+		return;
+	} else if (retry_without_chap(portal, fault)) {
+		return;
+	}
+	if (portal->own_fault.code < 0) {
+		portal_fail(portal, &portal->own_fault);
 		return;
 	}
 	error = *fault;
@@ -343,21 +359,34 @@ int portal_plan(struct manager *manager, const struct discovery_params *params,
 	return 0;
 }
 
-static int run_send_targets(struct portal *portal, const struct iscsi_address *address,
-			    const char *from, struct fault *fault)
+static int start_attempt(struct portal *portal, struct fault *fault)
 {
 	struct manager *manager = portal->manager;
-	const struct discovery_params params = { address, &portal->options, portal->number,
-						 portal->auth_attempt, from };
+	const struct discovery_params params = { &portal->attempt.address, &portal->options,
+						 portal->number, portal->auth_attempt,
+						 portal->attempt.from };
 	struct login_plan plan;
 	int code = portal_plan(manager, &params, &plan, fault);
 
+	/* A reload may have made CHAP mandatory since the first attempt. */
+	if (portal->attempt.chap_fault.code < 0 && (plan.auth_methods & ISCSI_AUTH_NONE))
+		plan.auth_methods = ISCSI_AUTH_NONE;
+	portal->attempt.chap_is_optional = plan.auth_methods == (ISCSI_AUTH_CHAP | ISCSI_AUTH_NONE);
 	plan.may_detect_chap = portal->discovered_us == 0;
 	if (code == 0)
 		code = discovery_run_start(manager->setup.event, manager->setup.pool, &plan,
 					   on_done, portal, &portal->run, fault);
 	login_plan_wipe(&plan);
 	return code;
+}
+
+static int run_send_targets(struct portal *portal, const struct iscsi_address *address,
+			    const char *from, struct fault *fault)
+{
+	portal->attempt.address = *address;
+	strcpy(portal->attempt.from, from);
+	portal->attempt.chap_fault.code = 0;
+	return start_attempt(portal, fault);
 }
 
 void portal_discover(struct portal *portal, struct command *command)

@@ -70,7 +70,7 @@ equals "all targets are found when they do not fit into one response with their 
 check "this node is registered" is_registered "$host"
 equals "an iSNS server is not listed as a portal" "$(ctl portal list --names)$(ctl status --json | jq .counts.portals)" 0
 fails_with "portal add rejects the address of an iSNS server" exists ctl portal add "$server"
-fails_with "portal remove does not remove an iSNS server" portal-not-found ctl portal remove "$server"
+check_json "portal remove does not remove an iSNS server" 0 'has("unchanged")' ctl portal remove "$server"
 check "login to an iSNS target with an upper-case name succeeds" ctl login "$folded"
 equals "the login uses both portals" "$(usable_paths "$(maps)")" 2
 equals "the login uses the hidden target's credentials" "$(ctl session list --json | jq -r '[.sessions[].auth_source] | join(" ")')" "target target"
@@ -133,7 +133,7 @@ check "login succeeds after the server reports the name in lower case" ctl login
 check "isns remove succeeds" ctl isns remove "$server"
 check "isns remove deregisters this node" wait_until 10 is_gone "$host"
 equals "isns remove keeps the sessions" "$(sessions_up)" 2
-fails_with "isns remove fails for an unknown server" isns-server-not-found:127.0.0.1:3205 ctl isns remove 127.0.0.1
+check_json "isns remove changes nothing for an unknown server" 0 '.unchanged | contains("127.0.0.1:3205 not found")' ctl isns remove 127.0.0.1
 ctl logout "$folded" >/dev/null
 
 adm --deregister entity-id=tgt && add_tgt "$spelled"

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps/records/records.h"
+#include "maps/maps.h"
 
 #include "steps.h"
 

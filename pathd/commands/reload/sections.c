@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/near.h"
-#include "maps/records/records.h"
+#include "maps/maps.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
 

@@ -43,7 +43,7 @@ start_udev
 lio_disk a1 64
 lio_target "$iqn" 2 a1
 for k in 1 2; do lio_chap $k host1 $secret; done
-mkdir "$work/conf.d"
+mkdir -p "$work/conf.d" /dev/shm
 page_block ini >"$work/storage.conf.j2"
 page_block yaml >"$work/play.yml"
 start_pathd
