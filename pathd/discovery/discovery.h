@@ -245,6 +245,9 @@ bool target_is_reported_by(const struct target *target, const struct portal *por
 /** Replaces the static addresses that come from the `portal` lines of a configuration file. */
 void target_set_declared_portals(struct target *target, const struct iscsi_address *portals,
 				 size_t count);
+/** Returns whether @instance is from a discovery portal that has or lists @address. */
+bool target_instance_lists(const struct target_instance *instance,
+			   const struct iscsi_address *address);
 /** Returns whether a discovery portal that reports @target has or lists @address. */
 bool target_was_discovered_at(const struct target *target, const struct iscsi_address *address);
 /** Returns whether discovery reports @target, but nothing lists @address as one of its portals. */

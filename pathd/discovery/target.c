@@ -293,7 +293,7 @@ void target_set_declared_portals(struct target *target, const struct iscsi_addre
 	}
 }
 
-static bool has_discovered(const struct target_instance *instance,
+bool target_instance_lists(const struct target_instance *instance,
 			   const struct iscsi_address *address)
 {
 	return instance->portal && (find_address(instance, address) ||
@@ -305,7 +305,7 @@ bool target_was_discovered_at(const struct target *target, const struct iscsi_ad
 	const struct target_instance *instance;
 
 	list_for_each(instance, &target->instances, node)
-		if (has_discovered(instance, address))
+		if (target_instance_lists(instance, address))
 			return true;
 	return false;
 }
@@ -330,12 +330,12 @@ void target_options(const struct target *target, const struct iscsi_address *add
 	const struct target_instance *instance;
 
 	list_for_each(instance, &target->instances, node)
-		if (has_discovered(instance, address) &&
+		if (target_instance_lists(instance, address) &&
 		    login_value(&instance->portal->options.values, LOGIN_ADAPTER, 0) ==
 			    LOGIN_ADAPTER_ISER)
 			options_merge(options, &iser, &options->from_portal);
 	list_for_each(instance, &target->instances, node)
-		if (has_discovered(instance, address)) {
+		if (target_instance_lists(instance, address)) {
 			options_merge(options, &instance->portal->options, &options->from_portal);
 			break;
 		}

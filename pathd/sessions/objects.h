@@ -118,7 +118,8 @@ struct login_record {
 	uint16_t slot;
 	/* valid only until the host reboots; in memory only until its session exists */
 	bool boot_scoped;
-	bool is_held; /* its removal from the configuration waits for a volume */
+	bool is_held;            /* its removal from the configuration waits for a volume */
+	uint64_t clients_due_ms; /* until then, the previous daemon's NBD clients may reconnect */
 	struct previous_credentials previous; /* only while it has no session */
 	char file[STORE_FILE_SIZE]; /* configuration file that declares it; "": added by command */
 	const struct store_options *options; /* shared */

@@ -62,8 +62,8 @@ static void add_held_login(struct problem_list *list, const struct login_record 
 	const struct problem_report report = {
 		PROBLEM_LOGIN,
 		record->target->name,
-		.hint = "restore its declaration, or release the volume that `pathctl reload` names; "
-			"pathd then logs out",
+		.hint = "restore its declaration, or stop using and requiring the volume that "
+			"`pathctl reload` names; pathd then logs out",
 		.code = EBUSY,
 	};
 

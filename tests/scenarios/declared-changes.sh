@@ -51,6 +51,11 @@ tgt --op unbind --mode target --tid 3 -I ALL
 check_json "a discovery that omits a target changes nothing" 0 '.changed == false' ctl reload
 equals "the omitted target keeps its login" "$(targets) $(stored_logins)" "123 3"
 tgt_open 3
+describe "[portal ${portals[0]}]" "login = all" "[portal ${portals[1]}]" "login = all"
+converges "a second portal" 112233
+describe "[portal ${portals[0]}]" "login = all"
+check_json "the dry run predicts the logouts from a removed portal" 0 '.changes | length == 4' ctl reload --dry-run
+converges "a portal is removed" 123
 
 # ---- volumes that need their paths ----
 

@@ -97,7 +97,8 @@ static enum status report_maps(struct context *context, struct json_object *para
 		report_note(
 			context, "hint: run `pathctl status` to see the problems%s",
 			map ? ""
-			    : "; if a map is no longer needed, run `pathctl require remove MAP`");
+			    : "; if a map is no longer needed, run `pathctl require remove MAP`, "
+			      "or delete its line `required = yes`");
 		return STATUS_FAILED;
 	}
 	if (!map && !context->json)

@@ -114,6 +114,18 @@ struct portal *declared_portal(struct manager *manager, const struct config_obje
 	return portal_find(manager, &address);
 }
 
+const struct config_object *declared_portal_section(const struct portal *portal)
+{
+	return config_objects_find(portal->manager->setup.config->config_objects,
+				   portal->isns ? CONFIG_OBJECT_ISNS : CONFIG_OBJECT_PORTAL,
+				   portal->name);
+}
+
+bool declared_portal_is_surplus(const struct portal *portal)
+{
+	return portal->file[0] && !declared_portal_section(portal);
+}
+
 static bool owns_record(const struct config_object *section, const struct target *target)
 {
 	const struct login_record *record;
@@ -170,6 +182,23 @@ const struct session *login_session(const struct login_record *record)
 	return nullptr;
 }
 
+bool declared_loses_address(const struct login_record *record)
+{
+	const struct target_instance *instance;
+	bool is_listed = false;
+
+	if (!record->file[0] || !record->all_portals)
+		return false;
+	list_for_each(instance, &record->target->instances, node) {
+		if (!target_instance_lists(instance, &record->address))
+			continue;
+		if (!declared_portal_is_surplus(instance->portal))
+			return false;
+		is_listed = true;
+	}
+	return is_listed;
+}
+
 /* A portal with `login = all` that has never responded may yet report any target. */
 static bool has_unknown_targets(struct manager *manager)
 {
@@ -192,7 +221,7 @@ static bool has_portal(const struct config_object_login *login, const struct log
 			return true;
 	if (login->portal_count > 0)
 		return false;
-	/* An address from a deleted `portal` line stays only if the discovery could list it. */
+	/* An address from a deleted line or section stays only if the discovery could list it. */
 	return record->all_portals || !target_omits(record->target, &record->address);
 }
 

@@ -43,3 +43,9 @@ bool declared_has_record(const struct login_record *record);
 
 /** Returns false if a line was skipped or a secret file is unreadable. Only a start allows that. */
 bool declared_is_complete(const struct manager *manager);
+/** Returns the section of @portal, or NULL. */
+const struct config_object *declared_portal_section(const struct portal *portal);
+/** Returns whether a file has added @portal, and no file declares it any more. */
+bool declared_portal_is_surplus(const struct portal *portal);
+/** Returns whether @record follows a discovery, and only surplus portals list its address. */
+bool declared_loses_address(const struct login_record *record);

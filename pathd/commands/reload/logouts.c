@@ -7,9 +7,24 @@
 
 #include "steps.h"
 
+constexpr uint32_t RECONNECT_MS = 60000; /* the reconnect-delay that the manual gives QEMU */
+
 static bool is_surplus(const struct login_record *record)
 {
 	return record->file[0] && !declared_has_record(record);
+}
+
+/* A dry run has not removed the portals. A new portal may list the address again. */
+static bool will_be_surplus(const struct reconcile_run *run, const struct login_record *record)
+{
+	const struct target_instance *instance;
+
+	if (!run->dry_run || run->adds_logins || !declared_loses_address(record))
+		return false;
+	list_for_each(instance, &record->target->instances, node)
+		if (instance->portal && !declared_portal_is_surplus(instance->portal))
+			return true;
+	return false;
 }
 
 static void delete_record(struct login_record *record)
@@ -53,7 +68,8 @@ static bool has_other_session_up(const struct session *session)
 }
 
 /* Logs out only the record's own session, because commands may have created others there. */
-static int log_out(const struct session *session, struct reconcile_step *step, struct fault *fault)
+static int log_out(const struct login_record *record, const struct session *session,
+		   struct reconcile_step *step, struct fault *fault)
 {
 	struct manager *manager = step->run->manager;
 	const struct manager_reply reply = reconcile_step_reply(step);
@@ -67,7 +83,8 @@ static int log_out(const struct session *session, struct reconcile_step *step, s
 		.dry_run = step->run->dry_run,
 	};
 
-	if (manager->adoption.running || crash_recovery_blocks_maps(manager))
+	if (manager->adoption.running || crash_recovery_blocks_maps(manager) ||
+	    manager_now_ms(manager) < record->clients_due_ms)
 		return fault_set(
 			fault, -EBUSY,
 			"this login is no longer in the configuration; pathd removes it when "
@@ -87,7 +104,7 @@ void reconcile_remove_logins(struct reconcile_run *run)
 		struct reconcile_step *step;
 		struct fault fault = { 0 };
 
-		if (!is_surplus(record))
+		if (!is_surplus(record) && !will_be_surplus(run, record))
 			continue;
 		iscsi_address_format(&record->address, false, portal);
 		if (reconcile_has_step(run->manager, record->target->name, portal, record->id))
@@ -106,7 +123,8 @@ void reconcile_remove_logins(struct reconcile_run *run)
 		if (!session || (run->adds_logins && declared_section(record->target)))
 			reconcile_step_done(step, nullptr);
 		else
-			reconcile_step_started(step, log_out(session, step, &fault), &fault);
+			reconcile_step_started(step, log_out(record, session, step, &fault),
+					       &fault);
 	}
 }
 
@@ -120,6 +138,9 @@ void reconcile_cancel_logins(struct reconcile_run *run)
 	list_for_each_safe(record, after, &run->manager->sessions->login_records, node) {
 		struct session *session = session_at_slot(record->target, record->slot);
 
+		if (session && is_surplus(record) && login_has_succeeded(session) &&
+		    !run->manager->setup.plane_ops->host)
+			record->clients_due_ms = manager_now_ms(run->manager) + RECONNECT_MS;
 		if (!session || !is_surplus(record) || login_has_succeeded(session) ||
 		    session_kept_by_plane(session) || session->drain ||
 		    target_awaited_volume(record->target, false))

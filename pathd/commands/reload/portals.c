@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "maps/maps.h"
 
 #include "steps.h"
 
@@ -59,13 +58,6 @@ static void add_portal(struct reconcile_run *run, const struct config_object *se
 	reconcile_step_started(step, code, &fault);
 }
 
-static const struct config_object *section_of(const struct portal *portal)
-{
-	return config_objects_find(portal->manager->setup.config->config_objects,
-				   portal->isns ? CONFIG_OBJECT_ISNS : CONFIG_OBJECT_PORTAL,
-				   portal->name);
-}
-
 bool reconcile_awaits_discovery(struct manager *manager)
 {
 	const struct config *config = manager->setup.config;
@@ -94,7 +86,7 @@ bool reconcile_awaits_discovery(struct manager *manager)
 /* The reload waits only for a discovery that may add a target, because the portal may be down. */
 static void repeat_discovery(struct reconcile_run *run, struct portal *portal, bool lacks_target)
 {
-	const struct config_object *section = section_of(portal);
+	const struct config_object *section = declared_portal_section(portal);
 	struct reconcile_step *step;
 	struct manager_reply reply;
 	struct fault fault = { 0 };
@@ -133,17 +125,37 @@ void reconcile_add_portals(struct reconcile_run *run)
 		repeat_discovery(run, portal, lacks_target);
 }
 
+/* Makes the logins at the addresses that only removed portals list depend on another discovery. */
+static void release_addresses(struct manager *manager)
+{
+	struct login_record *record;
+
+	list_for_each(record, &manager->sessions->login_records, node) {
+		struct session *session = session_at_slot(record->target, record->slot);
+
+		if (!declared_loses_address(record))
+			continue;
+		record->all_portals = false;
+		if (session) {
+			session->identity.all_portals = false;
+			login_store(session);
+		}
+	}
+}
+
 void reconcile_remove_portals(struct reconcile_run *run)
 {
 	const struct portal *portal, *after;
 
 	if (!declared_is_complete(run->manager))
 		return;
+	if (!run->dry_run)
+		release_addresses(run->manager);
 	list_for_each_safe(portal, after, &run->manager->discovery->portals, node) {
 		struct reconcile_step *step;
 		struct manager_reply reply;
 
-		if (!portal->file[0] || section_of(portal))
+		if (!declared_portal_is_surplus(portal))
 			continue;
 		step = reconcile_step_new(run, "removed: no longer in the configuration",
 					  "would be removed: no longer in the configuration",

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/near.h"
-#include "maps/maps.h"
 #include "pathd/cause.h"
 #include "pathd/scsi-cdb.h"
 

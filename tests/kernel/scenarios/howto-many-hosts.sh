@@ -9,8 +9,8 @@ uses_ansible=${1:-}
 [ -z "$uses_ansible" ] || needs ansible-playbook
 map=data secret=first-secret-0001
 guide_names="s/192\.0\.2\.10/10.0.1.2/; s/198\.51\.100\.10/10.0.2.2/; s,/root/,$work/,
-	s,/etc/pathd /var/lib/pathd,$work/conf.d $work/array.secret $work/state,; s,/etc/pathd,$work,
-	s,^pathd ,&--config $work/pathd.conf --run-dir $work/run --state-dir $work/state ,"
+	s,/etc/pathd /var/lib/pathd,$work/conf.d $work/array.secret $pathd_state,; s,/etc/pathd,$work,
+	s,^pathd ,&--config $work/pathd.conf --run-dir $work/run --state-dir $pathd_state ,"
 PATH=$scenario_build/pathd:$PATH
 
 page_block() { awk -v start='```'"$1" '/^```/ { inside = $0 == start; next } inside' "$pages/many-hosts.md" | sed "$guide_names"; }
@@ -98,7 +98,7 @@ next_block many-hosts
 check "the daemon has adopted the map" wait_until 30 ctl status --check
 rm "$work/conf.d/storage.conf"
 refused "a reload without the file keeps the sessions" "no longer in the configuration" 1 ctl reload
-rm "$work"/state/{secret.key,pathd.db.copy}
+rm "$pathd_state"/{secret.key,pathd.db.copy}
 next_block many-hosts
 check "the restored host is ok" wait_until 30 ctl status --check
 check_json "it matches its file" 0 '.changed == false' ctl reload

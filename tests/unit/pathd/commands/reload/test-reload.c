@@ -156,6 +156,45 @@ static void removed_file_keeps_sessions_of_missing_map(void **state)
 	fixture_run(fixture, has_four_up);
 }
 
+static void lose_file(struct fixture *fixture)
+{
+	struct config *config = parse_config(fixture, "");
+
+	config_free(fixture->config);
+	fixture->config = config;
+}
+
+static void restart_without_the_file_waits_for_nbd_clients(void **state)
+{
+	struct fixture *fixture = *state;
+
+	reload(fixture, login_config(fixture, ""));
+	fixture_restart_after(fixture, lose_file);
+	run_ms(fixture, 25000);
+	run_ms(fixture, 25000);
+	assert_int_equal(status_of(fixture).sessions_up, 4);
+	use_map(fixture, 1);
+	run_ms(fixture, 25000);
+	assert_int_equal(status_of(fixture).sessions_up, 4);
+	use_map(fixture, 0);
+	run_ms(fixture, 12000);
+	assert_int_equal(status_of(fixture).sessions, 0);
+}
+
+static void removed_name_is_replaced_by_a_generated_one(void **state)
+{
+	struct fixture *fixture = *state;
+	char name[ISCSI_NAME_SIZE];
+
+	reload(fixture, "[initiator]\nname = iqn.2026-01.org.example:declared\n");
+	fixture_restart_changed(fixture, "UPDATE node SET name = ''");
+	reload(fixture, "");
+	snprintf(name, sizeof(name), "%s", manager_node_name(fixture->manager));
+	assert_non_null(strstr(name, "org.pathd"));
+	fixture_restart(fixture);
+	assert_string_equal(manager_node_name(fixture->manager), name);
+}
+
 static void removed_option_reverts_to_its_default(void **state)
 {
 	struct fixture *fixture = *state;
@@ -189,7 +228,8 @@ static void declared_logins_stay_declared_after_node_rename(void **state)
 	load_config(fixture, "");
 	fixture_restart(fixture);
 	fixture_run(fixture, has_four_up);
-	assert_int_equal(reload(fixture, "").code, 0);
+	for (unsigned int i = 0; i < 3; i++) /* NBD clients have a minute to reconnect */
+		run_ms(fixture, 25000);
 	assert_int_equal(status_of(fixture).sessions, 0);
 }
 
@@ -593,6 +633,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(removed_file_keeps_sessions_of_open_kernel_map,
 						set_up_kernel, tear_down),
 		ROW(removed_file_keeps_sessions_of_missing_map),
+		ROW(restart_without_the_file_waits_for_nbd_clients),
+		ROW(removed_name_is_replaced_by_a_generated_one),
 		ROW(removed_option_reverts_to_its_default),
 		ROW(declared_logins_stay_declared_after_node_rename),
 		cmocka_unit_test_setup_teardown(busy_map_with_use_no_is_managed_until_removed,
