@@ -121,6 +121,11 @@ const struct config_object *declared_portal_section(const struct portal *portal)
 				   portal->name);
 }
 
+bool declared_by_import(const char *file)
+{
+	return strcmp(file, CONFIG_IMPORT_FILE) == 0;
+}
+
 bool declared_portal_is_surplus(const struct portal *portal)
 {
 	return portal->file[0] && !declared_portal_section(portal);

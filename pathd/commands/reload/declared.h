@@ -49,3 +49,10 @@ const struct config_object *declared_portal_section(const struct portal *portal)
 bool declared_portal_is_surplus(const struct portal *portal);
 /** Returns whether @record follows a discovery, and only surplus portals list its address. */
 bool declared_loses_address(const struct login_record *record);
+/**
+ * declared_by_import - return whether `pathctl import` has written @file.
+ *
+ * The import deletes its sections, restarts pathd, and takes their objects over by command. So only a
+ * reload removes these objects.
+ */
+bool declared_by_import(const char *file);

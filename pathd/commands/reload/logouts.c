@@ -14,6 +14,11 @@ static bool is_surplus(const struct login_record *record)
 	return record->file[0] && !declared_has_record(record);
 }
 
+static bool goes_without_reload(const struct login_record *record)
+{
+	return is_surplus(record) && (record->is_held || !declared_by_import(record->file));
+}
+
 /* A dry run has not removed the portals. A new portal may list the address again. */
 static bool will_be_surplus(const struct reconcile_run *run, const struct login_record *record)
 {
@@ -104,12 +109,15 @@ void reconcile_remove_logins(struct reconcile_run *run)
 		struct reconcile_step *step;
 		struct fault fault = { 0 };
 
-		if (!is_surplus(record) && !will_be_surplus(run, record))
+		if (run->command ? !is_surplus(record) && !will_be_surplus(run, record)
+				 : !goes_without_reload(record))
 			continue;
 		iscsi_address_format(&record->address, false, portal);
-		if (reconcile_has_step(run->manager, record->target->name, portal, record->id))
-			continue;
 		session = login_session(record);
+		/* A reload must report a refusal, also while an earlier attempt waits for the users. */
+		if (reconcile_has_step(run->manager, record->target->name, portal, record->id) &&
+		    !(run->command && session && session->nexus.wanted))
+			continue;
 		step = reconcile_step_new(run,
 					  session ? "logged out: no longer in the configuration"
 						  : "removed: no longer in the configuration",
@@ -141,7 +149,7 @@ void reconcile_cancel_logins(struct reconcile_run *run)
 		if (session && is_surplus(record) && login_has_succeeded(session) &&
 		    !run->manager->setup.plane_ops->host)
 			record->clients_due_ms = manager_now_ms(run->manager) + RECONNECT_MS;
-		if (!session || !is_surplus(record) || login_has_succeeded(session) ||
+		if (!session || !goes_without_reload(record) || login_has_succeeded(session) ||
 		    session_kept_by_plane(session) || session->drain ||
 		    target_awaited_volume(record->target, false))
 			continue;
@@ -155,7 +163,7 @@ bool reconcile_has_surplus_logins(struct manager *manager)
 	const struct login_record *record;
 
 	list_for_each(record, &manager->sessions->login_records, node)
-		if (is_surplus(record))
+		if (goes_without_reload(record))
 			return declared_is_complete(manager);
 	return false;
 }

@@ -155,7 +155,8 @@ void reconcile_remove_portals(struct reconcile_run *run)
 		struct reconcile_step *step;
 		struct manager_reply reply;
 
-		if (!declared_portal_is_surplus(portal))
+		if (!declared_portal_is_surplus(portal) ||
+		    (!run->command && declared_by_import(portal->file)))
 			continue;
 		step = reconcile_step_new(run, "removed: no longer in the configuration",
 					  "would be removed: no longer in the configuration",

@@ -82,7 +82,7 @@ static void on_written(struct pool_job *job)
 static bool has_imported_name(const struct map_record *record)
 {
 	return record->declared && record->declared->map.name[0] &&
-	       strcmp(record->declared->file, "conf.d/00-import.conf") == 0;
+	       strcmp(record->declared->file, CONFIG_IMPORT_FILE) == 0;
 }
 
 void bindings_file_add(const struct map *map)

@@ -181,6 +181,34 @@ static void restart_without_the_file_waits_for_nbd_clients(void **state)
 	assert_int_equal(status_of(fixture).sessions, 0);
 }
 
+static void only_a_reload_removes_what_the_import_has_declared(void **state)
+{
+	struct fixture *fixture = *state;
+
+	reload(fixture, login_config(fixture, ""));
+	load_config(fixture, "");
+	fixture_restart_changed(fixture, "UPDATE logins SET file = 'conf.d/00-import.conf'; "
+					 "UPDATE portals SET file = 'conf.d/00-import.conf'");
+	for (unsigned int i = 0; i < 3; i++)
+		run_ms(fixture, 25000);
+	assert_int_equal(status_of(fixture).sessions_up, 4);
+	assert_int_equal(status_of(fixture).portals, 1);
+	assert_int_equal(reload(fixture, "").code, 0);
+	assert_int_equal(status_of(fixture).sessions + status_of(fixture).portals, 0);
+}
+
+static void reload_reports_a_refusal_during_a_background_attempt(void **state)
+{
+	struct fixture *fixture = *state;
+
+	reload(fixture, login_config(fixture, ""));
+	fixture->kernel.users = 1;
+	for (unsigned int i = 0; i < 25; i++) {
+		assert_int_equal(reload(fixture, "").code, -EBUSY);
+		run_ms(fixture, 700 * i);
+	}
+}
+
 static void removed_name_is_replaced_by_a_generated_one(void **state)
 {
 	struct fixture *fixture = *state;
@@ -634,6 +662,9 @@ int main(void)
 						set_up_kernel, tear_down),
 		ROW(removed_file_keeps_sessions_of_missing_map),
 		ROW(restart_without_the_file_waits_for_nbd_clients),
+		ROW(only_a_reload_removes_what_the_import_has_declared),
+		cmocka_unit_test_setup_teardown(reload_reports_a_refusal_during_a_background_attempt,
+						set_up_kernel, tear_down),
 		ROW(removed_name_is_replaced_by_a_generated_one),
 		ROW(removed_option_reverts_to_its_default),
 		ROW(declared_logins_stay_declared_after_node_rename),
