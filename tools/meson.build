@@ -40,7 +40,7 @@ open_iscsi_lib = static_library(
 open_iscsi_dep = declare_dependency(link_with : open_iscsi_lib, dependencies : open_iscsi_needs)
 
 # Import of open-iscsi and multipath-tools settings.
-import_needs = [client_dep, host_dep, initiator_dep, open_iscsi_dep]
+import_needs = [client_dep, config_dep, host_dep, initiator_dep, open_iscsi_dep]
 import_lib = static_library(
   'import',
   files(

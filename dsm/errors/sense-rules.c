@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/array.h"
 
@@ -30,7 +31,7 @@ static int parse_rule(const char *text, struct dsm_sense_rule *rule)
 	rule->asc = (uint8_t)strtoul(asc, NULL, 16);
 	rule->ascq = (uint8_t)strtoul(ascq, NULL, 16);
 	for (size_t i = DSM_REMEDY_RETRY; i < ARRAY_SIZE(remedy_names); i++)
-		if (strcmp(name, remedy_names[i]) == 0)
+		if (strcasecmp(name, remedy_names[i]) == 0)
 			rule->remedy = (uint8_t)i;
 	return rule->key <= 0xf && rule->remedy != DSM_REMEDY_NONE ? length : 0;
 }

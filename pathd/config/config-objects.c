@@ -2,10 +2,10 @@
 #include "config-objects.h"
 
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/array.h"
 #include "base/cleanup.h"
@@ -15,6 +15,7 @@
 #include "host/interface.h"
 #include "option.h"
 #include "map-settings.h"
+#include "syntax.h"
 
 static const struct {
 	const char *prefix;
@@ -175,15 +176,6 @@ static int parse_lun_name(const char *text, char out[CONFIG_OBJECT_NAME_SIZE], s
 	return 0;
 }
 
-/*
- * Return whether @wwid is an NAA or EUI-64 identifier. Labels and arrays also print these in upper
- * case. Other WWIDs are case-sensitive text.
- */
-static bool is_hex_wwid(const char *wwid)
-{
-	return (*wwid == '2' || *wwid == '3') && !wwid[strspn(wwid, "0123456789abcdefABCDEF")];
-}
-
 int config_parse_ipsec_address(const char *text, struct iscsi_address *out, struct fault *fault)
 {
 	struct in6_addr ip;
@@ -229,9 +221,8 @@ static int parse_name(struct config_object *declared, const char *text, struct f
 					 "the section name must be a WWID, as shown by `pathctl "
 					 "map show`");
 		strcpy(declared->name, text);
-		if (is_hex_wwid(text))
-			for (char *c = declared->name; *c; c++)
-				*c = (char)tolower((unsigned char)*c);
+		if (syntax_wwid_is_hexadecimal(text))
+			syntax_lower(declared->name);
 		return 0;
 	}
 	return 0;
@@ -262,7 +253,6 @@ int config_objects_add(struct config_objects *config_objects, const char *sectio
 	if (declared->kind == CONFIG_OBJECT_MAP)
 		declared->map.config.no_path = CONFIG_NO_PATH_DEFAULT;
 	section += strlen(sections[i].prefix);
-	section += strspn(section, " \t");
 	if (parse_name(declared, section, fault) < 0)
 		return fault_prefix(fault, "[%s %.60s]", config_object_kind_name(declared->kind),
 				    section);
@@ -293,7 +283,7 @@ static int set_value(struct login_values *values, const struct login_option *opt
 
 	if (option->words) {
 		for (uint32_t i = option->min; i <= option->max; i++)
-			if (strcmp(option->words[i], text) == 0) {
+			if (strcasecmp(option->words[i], text) == 0) {
 				login_set(values, option->number, i);
 				return 0;
 			}
@@ -341,7 +331,9 @@ static int add_from(struct config_object_login *login, const char *value, struct
 {
 	char(*grown)[PLANE_INTERFACE_SIZE];
 
-	if (strcmp(value, "all") != 0 && interface_check(value, fault) < 0)
+	if (strcasecmp(value, "all") == 0)
+		value = "all";
+	else if (interface_check(value, fault) < 0)
 		return fault_prefix(fault, "from");
 	if (login->from_count == CONFIG_OBJECT_FROM_MAX)
 		return fault_set(fault, -EINVAL, "from=%s: more than %d interfaces", value,
@@ -355,9 +347,8 @@ static int add_from(struct config_object_login *login, const char *value, struct
 
 static int set_flag(const char *key, const char *value, bool *out, struct fault *fault)
 {
-	if (strcmp(value, "yes") != 0 && strcmp(value, "no") != 0)
+	if (!option_parse_bool(value, out))
 		return fault_set(fault, -EINVAL, "%s=%.60s: must be yes or no", key, value);
-	*out = *value == 'y';
 	return 0;
 }
 
@@ -400,9 +391,9 @@ static int set_login(struct config_object *declared, const char *key, const char
 	if (declared->kind == CONFIG_OBJECT_LOGIN && strcmp(key, "portal") == 0)
 		return add_portal(login, value, fault);
 	if (declared->kind == CONFIG_OBJECT_PORTAL && strcmp(key, "login") == 0) {
-		if (strcmp(value, "all") != 0 && strcmp(value, "none") != 0)
+		if (strcasecmp(value, "all") != 0 && strcasecmp(value, "none") != 0)
 			return fault_set(fault, -EINVAL, "login=%.60s: must be all or none", value);
-		login->all_targets = *value == 'a';
+		login->all_targets = strcasecmp(value, "all") == 0;
 		return 0;
 	}
 	if (strcmp(key, "from") == 0)

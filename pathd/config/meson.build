@@ -13,6 +13,7 @@ config_lib = static_library(
     'option-table.c',
     'option.c',
     'secrets.c',
+    'syntax.c',
   ),
   include_directories : daemon_includes,
   dependencies : config_needs,

@@ -62,6 +62,12 @@ void option_values(const struct option *option, const char *rejected, char *text
 	case OPTION_GROUP:
 		snprintf(text, size, "a group name%s", empty);
 		break;
+	case OPTION_NAME_PREFIX:
+		snprintf(
+			text, size,
+			"at most %zu characters from a-z A-Z 0-9 . _ - that do not start with a dot",
+			option->size - 1);
+		break;
 	case OPTION_NODE_NAME:
 		snprintf(text, size, "an iSCSI name (iqn., eui. or naa.)%s", empty);
 		break;

@@ -132,7 +132,7 @@ static size_t print_options(const char *section, const char *key, bool printed[O
 {
 	struct config_option_info info;
 	size_t count = 0;
-	char line[512];
+	char line[CONFIG_VALUES_SIZE + 128];
 
 	for (size_t i = 0; config_option_at(i, &info); i++) {
 		assert(i < OPTIONS_MAX);
@@ -162,7 +162,7 @@ static bool print_options_page(void)
 {
 	bool printed[OPTIONS_MAX] = { false };
 	struct config_option_info info;
-	char line[512], section[32], key[64];
+	char line[CONFIG_VALUES_SIZE + 128], section[32], key[64];
 	size_t total = 0;
 
 	while (fgets(line, sizeof(line), stdin)) {

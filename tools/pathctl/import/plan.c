@@ -8,6 +8,7 @@
 
 #include "base/cleanup.h"
 #include "base/hex.h"
+#include "config/syntax.h"
 
 #define LINE_MAX_BYTES 198 /* pathd.conf(5) */
 
@@ -176,6 +177,10 @@ static int check_line(const char *section, const char *key, const char *value, s
 		return fault_set(fault, -EINVAL,
 				 "contains whitespace or a semicolon in a position that "
 				 "pathd.conf does not allow");
+	if (!syntax_value_is_literal(key, value))
+		return fault_set(
+			fault, -EINVAL,
+			"contains a quote or # in a position that pathd.conf does not allow");
 	return 0;
 }
 
@@ -373,9 +378,20 @@ char *plan_text(const struct plan *plan)
 	return text;
 }
 
+/* The plan has quotes around the pattern of a device. */
+static char *read_section(const char *header)
+{
+	cleanup(freep) char *name = plan_format("%s ", header);
+
+	syntax_read_header(header, name, NULL);
+	if (strncmp(name, "device ", strlen("device ")) == 0)
+		return plan_format("device \"%s\"", name + strlen("device "));
+	return take(name);
+}
+
 void plan_parse(struct plan *plan, char *text)
 {
-	const char *section = "";
+	cleanup(freep) char *section = plan_check_alloc(strdup(""));
 
 	for (char *line; (line = strsep(&text, "\n"));) {
 		char key[64], value[LINE_MAX_BYTES + 1] = "";
@@ -384,12 +400,14 @@ void plan_parse(struct plan *plan, char *text)
 		while (end > line && strchr(" \t\r", end[-1]))
 			end--;
 		*end = '\0';
-		line += strspn(line, " \t");
-		if (*line == '[' && end[-1] == ']') {
-			end[-1] = '\0';
-			section = line + 1;
+		line += strspn(line, " \t\xef\xbb\xbf");
+		if (*line == '[') {
+			free(section);
+			section = read_section(line + 1);
 			append(plan, section, "", "");
-		} else if (sscanf(line, "%63[a-z0-9-] %*1[=:] %198[^\n]", key, value) >= 1) {
+		} else if (sscanf(line, "%63[A-Za-z0-9-] %*1[=:] %198[^\n]", key, value) >= 1) {
+			syntax_lower(key);
+			syntax_read_value(key, value, NULL);
 			append(plan, section, key, value);
 		}
 	}

@@ -47,7 +47,7 @@ static const struct row {
 	{ "so does one in a map section", "[map 36]\nreservation = true\n", STOPS },
 	{ "so does one in a login section", LOGIN "data-digest = md5\n", STOPS },
 	{ "a misspelled protective option stops the start", "[map]\nread_only = 1\n", STOPS },
-	{ "so does one in upper case", "[chap]\nREQUIRED = yes\n", STOPS },
+	{ "so does one in upper case", "[chap]\nREQUIRD = yes\n", STOPS },
 	{ "so does one without =", "[chap]\nrequired yes\n", STOPS },
 	{ "so does one that is too long", "[claim]\nexclude = A/" LONG_VALUE "\n", STOPS },
 	{ "so does one in another section", "[session]\nrequired = yes\n", STOPS },

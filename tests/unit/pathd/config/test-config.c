@@ -21,6 +21,10 @@
 #define PRODUCT(vendor_id, product_id) \
 	(&(struct dsm_product){ .vendor = vendor_id, .product = product_id })
 
+#define LIST                                                                                     \
+	"this looks like a list; write each pattern on a separate line, or write ? for a space " \
+	"or comma that is part of the name"
+
 struct row {
 	const char *name;
 	const char *text;
@@ -35,6 +39,31 @@ static const struct row rows[] = {
 	{ "a section after white space and byte order marks",
 	  "\f\xef\xbb\xbf\xef\xbb\xbf [device \"IET/*\"]\nretry-count = 7\n", NULL },
 	{ "a byte order mark", "\xef\xbb\xbf[session]\npath-timeout = 100ms\n", NULL },
+
+	{ "a list with commas is rejected", "[claim]\nexclude = IET/*, LIO-ORG/*\n",
+	  "exclude=IET/*, LIO-ORG/*: " LIST ", test.conf:2" },
+	{ "a list with spaces is rejected", "[claim]\nexclude = DGC/RAID HP/MSA\n",
+	  "exclude=DGC/RAID HP/MSA: " LIST ", test.conf:2" },
+	{ "a list of WWIDs is rejected", "[claim]\nexclude = wwid:3600a 3600b\n",
+	  "exclude=wwid:3600a 3600b: " LIST ", test.conf:2" },
+	{ "a list of devices is rejected", "[device \"A/*, B/*\"]\n",
+	  "[device \"A/*, B/*\"]: " LIST ", test.conf:1" },
+	{ "a list in quotes is rejected", "[claim]\nexclude = \"A/*\" \"B/*\"\n",
+	  "exclude=\"A/*\" \"B/*\": text after the closing quote, test.conf:2" },
+	{ "quotes around a part are rejected", "[claim]\nexclude = wwid:\"3600a\"\n",
+	  "exclude=wwid:\"3600a\": a pattern must be ASCII, and quotes must enclose all of it, test.conf:2" },
+	{ "typographic quotes are rejected", "[claim]\nexclude = \u201cA/*\u201d\n",
+	  "exclude=\u201cA/*\u201d: a pattern must be ASCII, and quotes must enclose all of it, test.conf:2" },
+	{ "a single quote is rejected", "[claim]\nexclude = \"A/*\n",
+	  "exclude=\"A/*: the closing quote is missing, or follows a comment that starts with ;, test.conf:2" },
+	{ "an unknown transport is rejected", "[claim]\nexclude = fcp:A/*\n",
+	  "exclude=fcp:A/*: unknown transport fcp; valid transports: iscsi, fc, sas, virtio, usb, ata, scsi, test.conf:2" },
+	{ "text after a header is rejected", "[claim] exclude = A/*\n",
+	  "text after the section header; put it on a new line, or start a comment with #, test.conf:1" },
+	{ "an invalid name prefix is rejected", "[map]\nname-prefix = san/\n",
+	  "name-prefix=san/: must be at most 31 characters from a-z A-Z 0-9 . _ - that do not start with a dot, test.conf:2" },
+	{ "an IPv6 address in a header", "[ipsec [2001:db8::1]] # see [portal]\n", NULL },
+	{ "a character class in a vendor", "[claim]\nexclude = ~^[[:upper:]]/*\n", NULL },
 
 	{ "a selector with the argument count of multipath.conf is rejected",
 	  "[map]\npath-selector = service-time 0\n",
@@ -80,8 +109,8 @@ static const struct row rows[] = {
 	{ "the error lists the keywords and the range", "[map]\nverify-timeout = 1h\n",
 	  "verify-timeout=1h: must be auto or 1s to 10min, test.conf:2" },
 	{ "a valid keyword is accepted", "[session]\ndata-digest = prefer-crc32c\n", NULL },
-	{ "an invalid keyword is rejected", "[session]\ndata-digest = CRC32C\n",
-	  "data-digest=CRC32C: must be none, crc32c, prefer-crc32c, prefer-none or auto, test.conf:2" },
+	{ "an invalid keyword is rejected", "[session]\ndata-digest = crc32\n",
+	  "data-digest=crc32: must be none, crc32c, prefer-crc32c, prefer-none or auto, test.conf:2" },
 	{ "a list of keywords is accepted", "[chap]\nalgorithms = sha3-256, md5\n", NULL },
 	{ "a list with an invalid keyword is rejected", "[chap]\nalgorithms = md5 md4\n",
 	  "algorithms=md5 md4: must be a comma-separated list of md5, sha1, sha256, "
@@ -157,7 +186,7 @@ static const struct row rows[] = {
 	  "[session]\npath-timeout = 100ms\n  nop-interval = 99ms\n",
 	  "nop-interval=99ms: must be 100ms to 10min, test.conf:3" },
 	{ "control characters are replaced in the error", "[session]\n\033[2J = 1\n",
-	  "?[2J: unknown option in [session]; pathd --help-config lists all options, test.conf:2" },
+	  "?[2j: unknown option in [session]; pathd --help-config lists all options, test.conf:2" },
 	{ "only the first error is reported",
 	  "[session]\nnop-interval = 99ms\npath-timeout = 99ms\n",
 	  "nop-interval=99ms: must be 100ms to 10min, test.conf:2" },
@@ -166,7 +195,7 @@ static const struct row rows[] = {
 	{ "a device's value out of range", "[device \"IET/*\"]\nretry-count = 31\n",
 	  "retry-count=31: must be auto or 1 to 30, test.conf:2" },
 	{ "a device's unknown option", "[device \"IET/*\"]\nretry-cont = 1\n",
-	  "retry-cont: unknown option in [device \"IET/*\"]; did you mean retry-count, test.conf:2" },
+	  "retry-cont: unknown option in [device IET/*]; did you mean retry-count, test.conf:2" },
 	{ "a device with an invalid regular expression", "[device \"~(A/*\"]\n",
 	  "[device \"~(A/*\"]: the regular expression is invalid or too complex, test.conf:1" },
 	{ "a device with nested repetitions", "[device \"A/~(a{99}){99}\"]\n",
@@ -528,6 +557,77 @@ static void except_cancels_only_exclude_patterns_with_the_same_prefix(void **sta
 }
 
 /* Otherwise a reload would report the pattern as changed. */
+static void fail_for_change(void *spelling, const char *option)
+{
+	fail_msg("%s differs in\n%s", option, (const char *)spelling);
+}
+
+static void spellings_give_the_settings_of_the_clean_file(void **state)
+{
+	static const char *const spellings[] = {
+		"\xef\xbb\xbf[claim]\r\nexclude = iscsi:IET/*\r\n[map]\r\nread-only = yes\r\n"
+		"name-prefix = san\r\n[device \"A/B C\"]\r\npolicy = failover\r\n[map 3600a]\r\n"
+		"no-path = fail\r\n[portal 192.0.2.1]\r\nlogin = all\r\nheader-digest = crc32c",
+		"[claim] # [x]\nexclude = iscsi:IET/*\t# a = b\n[map];\nread-only = yes #\n"
+		"name-prefix = san # c\n[device \"A/B C\"] # \"d\"\npolicy = failover ; e\n"
+		"[map 3600a]#\nno-path = fail # f\n[portal 192.0.2.1]\nlogin = all # g\n"
+		"header-digest = crc32c # h\n",
+		"[claim]\nexclude = \"iscsi:IET/*\" # a\n[map]\nread-only = 'yes'\n"
+		"name-prefix = \"san\"\n[device 'A/B C']\npolicy = \"failover\"\n[map \"3600a\"]\n"
+		"no-path = \"fail\"\n[portal \"192.0.2.1\"]\nlogin = 'all'\nheader-digest = 'crc32c'\n",
+		"[ claim ]\n\texclude\t=\tiscsi: IET / *\n[map\t]\nread-only=yes\nname-prefix=san \n"
+		"[ device\t\"A/B C\" ]\npolicy=failover\n[map   3600a ]\nno-path=fail\n"
+		"[ portal\t192.0.2.1 ]\nlogin=all\nheader-digest=crc32c\n",
+		"[CLAIM]\nExclude = iSCSI:IET/*\n[Map]\nREAD-ONLY = Yes\nname-prefix = san\n"
+		"[Device\"A/B C\"]\nPolicy = Failover\n[MAP 3600A]\nno-path = FAIL\n"
+		"[Portal 192.0.2.1]\nLogin = All\nheader-digest = CRC32C\n",
+	};
+	cleanup(config_freep) struct config *clean = load(spellings[0]);
+	const struct config_object *expected = clean->config_objects->all;
+
+	assert_int_equal(config_claims(clean, "IET", "DISK", "iscsi", "3600b"), CONFIG_CLAIM_NO);
+	assert_true(clean->map.read_only && expected[1].login.all_targets);
+	for (size_t i = 1; i < ARRAY_SIZE(spellings); i++) {
+		cleanup(config_freep) struct config *config = load(spellings[i]);
+		const struct config_object *objects = config->config_objects->all;
+
+		config_visit_changes(clean, config, fail_for_change, (void *)spellings[i]);
+		assert_string_equal(objects[0].name, expected[0].name);
+		assert_true(config_object_same_settings(&objects[0].map, &expected[0].map));
+		assert_string_equal(objects[1].name, expected[1].name);
+		assert_memory_equal(&objects[1].login, &expected[1].login,
+				    sizeof(objects[1].login));
+	}
+}
+
+static void number_sign_stays_in_a_word_in_quotes_and_in_a_chap_name(void **state)
+{
+	cleanup(config_freep) struct config *config = load(
+		"[initiator]\nalias = \"rack #3\" # a\n[chap]\ndiscovery-secret-file = /a#b\n"
+		"discovery-user = \"a\" #b\n");
+
+	assert_string_equal(config->initiator.alias, "rack #3");
+	assert_string_equal(config->chap.discovery_secret_file, "/a#b");
+	assert_string_equal(config->chap.discovery_user, "\"a\" #b");
+}
+
+static void only_a_hexadecimal_wwid_matches_in_any_case(void **state)
+{
+	cleanup(config_freep) struct config *config =
+		load("[claim]\nexclude = wwid:3600A*\nexclude = wwid:1ATA_B\n");
+
+	assert_int_equal(config_claims(config, "A", "B", "iscsi", "3600ab"), CONFIG_CLAIM_NO);
+	assert_int_not_equal(config_claims(config, "A", "B", "iscsi", "1ata_b"), CONFIG_CLAIM_NO);
+}
+
+static void no_list_of_values_is_cut_off(void **state)
+{
+	struct config_option_info info;
+
+	for (size_t i = 0; config_option_at(i, &info); i++)
+		assert_true(strlen(info.values) < sizeof(info.values) - 1);
+}
+
 static void pattern_has_no_bytes_of_previous_pattern(void **state)
 {
 	cleanup(config_freep) struct config *config = load(
@@ -743,6 +843,10 @@ int main(void)
 		cmocka_unit_test(reload_reports_first_include_of_another_transport),
 		cmocka_unit_test(reload_reports_changed_access_options),
 		cmocka_unit_test(reload_keeps_start_only_options),
+		cmocka_unit_test(spellings_give_the_settings_of_the_clean_file),
+		cmocka_unit_test(number_sign_stays_in_a_word_in_quotes_and_in_a_chap_name),
+		cmocka_unit_test(only_a_hexadecimal_wwid_matches_in_any_case),
+		cmocka_unit_test(no_list_of_values_is_cut_off),
 		cmocka_unit_test(pattern_has_no_bytes_of_previous_pattern),
 		cmocka_unit_test(dropins_override_main_file_in_name_order),
 		cmocka_unit_test(module_is_between_built_in_table_and_administrator),
