@@ -146,11 +146,6 @@ static int check_roles_match_alua(const struct request *request, struct fault *f
 {
 	const bool asymmetric = grouping_asymmetric(request->paths, request->count);
 
-	if (asymmetric && request->policy->with_alua)
-		return fault_set(fault, -EINVAL,
-				 "%s cannot be used because the LUN has asymmetric access "
-				 "(ALUA); use %s",
-				 request->policy->name, request->policy->with_alua->name);
 	for (size_t i = 0; i < request->setting_count; i++) {
 		const struct policy_path_setting *setting = &request->settings[i];
 		const struct policy_path *path = find_path(request, setting->path_id);
@@ -178,14 +173,17 @@ int policy_check(const struct policy_ops *policy, const struct policy_path *path
 		 const struct policy_path_setting *settings, size_t setting_count,
 		 struct fault *fault)
 {
-	const struct request request = { policy, paths, count, settings, setting_count };
-	int result = check_names(&request, fault);
+	struct request request = { policy, paths, count, settings, setting_count };
+	int result;
 
+	if (policy->with_alua && grouping_asymmetric(paths, count))
+		request.policy = policy->with_alua;
+	result = check_names(&request, fault);
 	if (result == 0)
 		result = check_preferred(&request, fault);
 	if (result == 0)
 		result = check_weights(&request, fault);
-	if (result == 0 && (policy->flags & POLICY_HAS_ROLES))
+	if (result == 0 && (request.policy->flags & POLICY_HAS_ROLES))
 		return check_subset(&request, fault);
 	if (result == 0)
 		result = check_roles_match_alua(&request, fault);
