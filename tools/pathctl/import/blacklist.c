@@ -312,6 +312,8 @@ static void import_wwid(struct plan *plan, const struct conf *conf, const struct
 
 	if (strpbrk(entry->value, REGEX_CHARS) || (length != WWID_SHORT && length != WWID_LONG))
 		import_rule(plan, conf, entry, root, item);
+	else if (import_wwid_is_ignored(entry->value))
+		plan_report_item(plan, PLAN_NOT_IMPORTED, item, IGNORED_WWID);
 	else if (is_excepted(conf, entry, &(struct disk){ .wwid = entry->value }))
 		plan_report_item(plan, PLAN_NOT_NEEDED, item, "overridden by blacklist_exceptions");
 	else

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "map-options.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "config/syntax.h"
 #include "base/quantity.h"
 
 #include "pathd/plane.h"
@@ -457,17 +457,15 @@ void import_map_options(const struct scope *scope)
 		import_polling(scope);
 }
 
-/* pathd writes hexadecimal WWIDs in lower case, but multipath.conf may have them in upper case. */
+bool import_wwid_is_ignored(const char *wwid)
+{
+	return syntax_wwid_is_hexadecimal(wwid) && strpbrk(wwid, "ABCDEF");
+}
+
 char *import_map_section(const char *wwid)
 {
-	const bool number = (*wwid == '2' || *wwid == '3') &&
-			    !wwid[strspn(wwid, "0123456789abcdefABCDEF")];
-	char *section;
-
-	if (!*wwid || wwid[strcspn(wwid, " \t\"];")] || strlen(wwid) > WWID_MAX_BYTES)
+	if (!*wwid || wwid[strcspn(wwid, " \t\"];")] || strlen(wwid) > WWID_MAX_BYTES ||
+	    import_wwid_is_ignored(wwid))
 		return NULL;
-	section = plan_format("map %s", wwid);
-	for (char *c = section; number && *c; c++)
-		*c = (char)tolower((unsigned char)*c);
-	return section;
+	return plan_format("map %s", wwid);
 }

@@ -34,8 +34,13 @@ uint64_t scope_configured_hold_s(const struct scope *scope);
 
 void import_map_options(const struct scope *scope);
 
+#define IGNORED_WWID "multipathd ignores this entry too, because its WWID has capital letters"
+
+/** import_wwid_is_ignored - return whether @wwid matches no LUN in multipath.conf, unlike in pathd.conf. */
+bool import_wwid_is_ignored(const char *wwid);
+
 /**
  * import_map_section - return the section name "map WWID", which the caller frees, or NULL if @wwid
- * cannot be written in a configuration file.
+ * cannot be written in a configuration file, or is ignored.
  */
 char *import_map_section(const char *wwid);

@@ -260,10 +260,10 @@ static const struct row conf_rows[] = {
 	  "[map " WWID "]\nname = data\n" },
 	{ "multipaths {\nmultipath {\nwwid " WWID "\nalias \"my data\"\n}\n}", PLAN_NOT_IMPORTED,
 	  "letters, digits" },
-	{ "multipaths {\nmultipath {\nwwid 3600A\nalias a\n}\nmultipath {\nwwid 3600b\nalias "
+	{ "multipaths {\nmultipath {\nwwid 3600a\nalias a\n}\nmultipath {\nwwid 3600b\nalias "
 	  "a\n}\n}",
 	  PLAN_NOT_IMPORTED, "another map" },
-	{ "multipaths {\nmultipath {\nwwid 3600A\nalias a\n}\nmultipath {\nwwid 3600a\nfailback "
+	{ "multipaths {\nmultipath {\nwwid 3600a\nalias a\n}\nmultipath {\nwwid 3600a\nfailback "
 	  "manual\n}\n}",
 	  PLAN_IMPORTED, "[map 3600a]\nname = a\nfailback = manual\n" },
 	{ "blacklist {\nwwid \"3600 a]\"\n}", PLAN_IMPORTED, "exclude = wwid:~3600 a]\n" },
@@ -743,6 +743,34 @@ static void flush_on_last_del_is_not_imported_for_iscsid(void **state)
 	put_file(*state, "etc/multipath.conf", "defaults {\nflush_on_last_del yes\n}\n");
 	free(import(*state, &plan));
 	assert_reported(&plan, PLAN_NOT_IMPORTED, "flush_on_last_del", "iscsid");
+}
+
+static void wwid_in_capitals_stays_without_effect(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+	cleanup(freep) char *text = NULL;
+
+	put_file(*state, "etc/multipath.conf",
+		 "multipaths {\nmultipath {\nwwid 3600A\nalias data\n}\n}\n"
+		 "blacklist {\nwwid 360014051234567890ABCDEF012345678\n}\n");
+	text = import(*state, &plan);
+	assert_null(strstr(text, "3600"));
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "alias data", "capital letters");
+	assert_reported(&plan, PLAN_NOT_IMPORTED, "ABCDEF", "capital letters");
+}
+
+static void file_beyond_the_limit_of_sections_is_not_written(void **state)
+{
+	cleanup(plan_free) struct plan plan = { 0 };
+	struct fault fault = { 0 };
+
+	for (unsigned int i = 0; i <= 4096; i++) {
+		cleanup(freep) char *section = plan_format("map 3600%u", i);
+
+		assert_int_equal(plan_set(&plan, section, "use", "no", NULL), 0);
+	}
+	assert_int_equal(import_write(&plan, *state, &fault), -E2BIG);
+	assert_non_null(strstr(fault.text, "4097 sections"));
 }
 
 static void aliases_and_bindings_become_map_names(void **state)
@@ -1503,6 +1531,8 @@ int main(void)
 		TEST(binding_is_imported_only_if_map_uses_it),
 		TEST(import_does_not_rename_an_existing_map),
 		TEST(flush_on_last_del_is_not_imported_for_iscsid),
+		TEST(wwid_in_capitals_stays_without_effect),
+		TEST(file_beyond_the_limit_of_sections_is_not_written),
 		TEST(aliases_and_bindings_become_map_names),
 		TEST(the_old_binding_of_a_plain_disk_declares_no_map),
 		TEST(blacklist_exceptions_keep_maps_enabled),
