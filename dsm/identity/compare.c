@@ -258,10 +258,35 @@ static bool keeps_designators(const struct dsm_identity *a, const struct dsm_ide
 	return true;
 }
 
+/* A SCSI name is often made from the target's name, so it does not identify a volume. */
+static bool is_registered(const struct dsm_identity *identity, const struct dsm_designator *x)
+{
+	return x->type != DSM_DESIGNATOR_NAME && dsm_designator_worldwide(identity, x);
+}
+
+bool dsm_identity_same_volume(const struct dsm_identity *a, const struct dsm_identity *b)
+{
+	bool is_shared = false;
+
+	for (size_t i = 0; i < a->count; i++) {
+		const struct dsm_designator *x = &a->designators[i];
+
+		if (!is_registered(a, x))
+			continue;
+		if (find_conflict(a, x, b))
+			return false;
+		is_shared |= has_equal(a, x, b);
+	}
+	return is_shared && strcmp(a->original_wwid, b->original_wwid) == 0;
+}
+
 bool dsm_identity_weak_change(const struct dsm_identity *before, const struct dsm_identity *after)
 {
-	return dsm_identity_compare(before, after, true, NULL) == DSM_IDENTITY_REFUSED &&
-	       dsm_identity_is_stable(before) &&
+	if (dsm_identity_compare(before, after, true, NULL) != DSM_IDENTITY_REFUSED)
+		return false;
+	if (dsm_identity_same_volume(before, after))
+		return true;
+	return dsm_identity_is_stable(before) &&
 	       strcmp(before->original_wwid, after->original_wwid) == 0 &&
 	       strcmp(before->serial, after->serial) == 0 && keeps_designators(before, after) &&
 	       keeps_designators(after, before);

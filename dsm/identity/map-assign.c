@@ -14,7 +14,8 @@ static int check_fit(const struct dsm_lun *map, const struct dsm_lun *candidate,
 		return fault_set(fault, -EMEDIUMTYPE,
 				 "the LUN's block size is %u bytes, but the map's is %u",
 				 candidate->geometry.block_bytes, map->geometry.block_bytes);
-	if (changes & DSM_LUN_PRODUCT)
+	if ((changes & DSM_LUN_PRODUCT) &&
+	    !dsm_identity_same_volume(&map->identity, &candidate->identity))
 		return fault_set(fault, -EMEDIUMTYPE,
 				 "the LUN's vendor and product are %s %s, but the map's are %s %s",
 				 candidate->product.vendor, candidate->product.product,

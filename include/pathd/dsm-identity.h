@@ -132,10 +132,17 @@ bool dsm_identity_worldwide_distinct(const struct dsm_identity *a, const struct 
 bool dsm_identity_is_stable(const struct dsm_identity *identity);
 
 /**
- * dsm_identity_weak_change - check whether a stable identity has changed only in weak designators.
+ * dsm_identity_same_volume - check whether @a and @b have the same WWID, and agree in a registered
+ * NAA, an EUI-64 or a UUID. An upgrade of the target may then have changed all other names.
+ */
+bool dsm_identity_same_volume(const struct dsm_identity *a, const struct dsm_identity *b);
+
+/**
+ * dsm_identity_weak_change - check whether a stable identity has changed, but is still the same volume's.
  *
- * These are NAA 3 and vendor specific designators. Returns false if nothing has changed. The
- * caller must ensure that both identities were read from the same target and LUN.
+ * Unless dsm_identity_same_volume() holds, only NAA 3 and vendor specific designators may change.
+ * Returns false if nothing has changed. The caller must ensure that both identities were read from
+ * the same target and LUN.
  */
 bool dsm_identity_weak_change(const struct dsm_identity *before, const struct dsm_identity *after);
 

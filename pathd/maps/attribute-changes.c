@@ -291,13 +291,33 @@ void map_attributes_on_join(struct path *path)
 		probe_other_paths(map, path);
 }
 
-/* After a firmware upgrade, other [device] sections may match. */
+static bool is_same_model(const struct dsm_product *a, const struct dsm_product *b)
+{
+	return strcmp(a->vendor, b->vendor) == 0 && strcmp(a->product, b->product) == 0;
+}
+
+/*
+ * After a firmware upgrade, other [device] sections may match. Gateways may have different product
+ * names; the map then keeps its name while a path reports it, so that its settings do not alternate.
+ */
 static void update_product(struct map *map, const struct dsm_product *product)
 {
+	const bool has_new_model = !is_same_model(&map->lun.product, product);
 	const bool has_new_revision = strcmp(map->lun.product.revision, product->revision) != 0;
+	const struct path *path;
 
+	if (has_new_model) {
+		list_for_each(path, &map->paths, in_map)
+			if (is_same_model(&map->lun.product, &path->dsm.lun.product))
+				return;
+		map_event(map, EVENT_LUN_IDENTITY_ACCEPTED, MANAGER_EVENT_NOTICE,
+			  "continuing to use the LUN, although its vendor and product have changed "
+			  "from %s %s to %s %s",
+			  map->lun.product.vendor, map->lun.product.product, product->vendor,
+			  product->product);
+	}
 	map->lun.product = *product;
-	if (has_new_revision)
+	if (has_new_model || has_new_revision)
 		map_read_config(map);
 }
 

@@ -89,9 +89,11 @@ void stale_records_on_logout(const struct target *target)
 
 	if (has_logins(target))
 		return;
-	list_for_each(record, &manager->maps->records, node)
+	list_for_each(record, &manager->maps->records, node) {
+		map_record_retire_target(manager, record, target->name);
 		if (map_record_has_target(record, target->name) && is_logged_out(manager, record))
 			expiry_add_record(manager, record);
+	}
 }
 
 static bool is_unreachable(const struct target *target)

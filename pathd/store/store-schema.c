@@ -239,6 +239,8 @@ int store_migrate(sqlite3 *database, int version, const struct machine *machine,
 	if ((version != VERSION && change_version(database, version, machine, fault) < 0) ||
 	    sql_add_column(database, "node", "copied_name", "TEXT NOT NULL DEFAULT ''", fault) <
 		    0 ||
+	    sql_add_column(database, "map_targets", "retired", "INTEGER NOT NULL DEFAULT 0",
+			   fault) < 0 ||
 	    add_option_columns(database, "portals", fault) < 0 ||
 	    add_option_columns(database, "targets", fault) < 0)
 		return fault->code;

@@ -544,7 +544,7 @@ static void captured_pages_give_expected_wwids(void **state)
 #define SHORT_ID(text) T10(text "\0\0\0\0", "\x0c")
 #define ISTGT_ID(serial) T10("ACME    Super Disk      " serial "    ", "\x24")
 
-static void only_weak_designators_of_a_stable_identity_may_change(void **state)
+static void identity_may_change_while_it_names_the_same_volume(void **state)
 {
 #define CHANGE(kept)                     \
 	{ PAGE(kept NAA_3("\x01")) },    \
@@ -557,8 +557,9 @@ static void only_weak_designators_of_a_stable_identity_may_change(void **state)
 		bool accepted;
 	} changes[] = {
 		{ CHANGE(NAA_5), "one", true },
-		{ CHANGE(NAA_5), "two", false },
-		{ CHANGE(NAA_5), NULL, false },
+		{ CHANGE(NAA_5), "two", true },
+		{ CHANGE(NAA_5), NULL, true },
+		{ CHANGE(SHORT_ID("volume-1") UNREGISTERED), "two", false },
 		{ CHANGE(SHORT_ID("volume-1") UNREGISTERED), "one", true },
 		{ CHANGE(T10("IET     00010001", "\x10") UNREGISTERED), "one", false },
 		{ CHANGE(ISTGT_ID("VOLUME01")), "one", true },
@@ -567,7 +568,7 @@ static void only_weak_designators_of_a_stable_identity_may_change(void **state)
 		{ CHANGE(VENDOR), "one", false },
 		{ CHANGE(UUID), "one", false }, /* the NAA 3 is the WWID */
 		{ { PAGE(NAA_5 NAA_6("\x01")) }, { PAGE(NAA_5 NAA_6("\x02")) }, "one", false },
-		{ { PAGE(NAA_5 EUI_8 NAA_3("\x01")) }, { PAGE(NAA_5 NAA_3("\x02")) }, "one", false },
+		{ { PAGE(NAA_5 EUI_8 NAA_3("\x01")) }, { PAGE(NAA_5 NAA_3("\x02")) }, "one", true },
 		{ { PAGE(SHORT_ID("volume-1") UNREGISTERED) },
 		  { PAGE(SHORT_ID("volune-1") UNREGISTERED) },
 		  "one",
@@ -724,7 +725,7 @@ int main(void)
 						      .initial_state = (void *)&pairs[i] };
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(captured_pages_give_expected_wwids);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(
-		only_weak_designators_of_a_stable_identity_may_change);
+		identity_may_change_while_it_names_the_same_volume);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(too_many_designators_set_incomplete);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(replaced_or_missing_lun_is_detected);
 	tests[count++] = (struct CMUnitTest)cmocka_unit_test(refusal_shows_the_values_that_differ);

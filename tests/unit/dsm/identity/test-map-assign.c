@@ -69,7 +69,7 @@ static void lun_compare_reports_each_change(void **state)
 
 static void path_with_other_geometry_or_product_is_refused(void **state)
 {
-	const struct dsm_lun map = sample();
+	const struct dsm_lun map = sample(), weak = weak_sample();
 	struct dsm_lun candidate = sample();
 	struct fault fault = { 0 };
 
@@ -88,7 +88,9 @@ static void path_with_other_geometry_or_product_is_refused(void **state)
 	assert_int_equal(fault.code, -EMEDIUMTYPE);
 	candidate = sample();
 	strcpy(candidate.product.vendor, "ACME");
-	assert_int_equal(dsm_group_join(&map, &candidate, false, &fault), DSM_JOIN_REFUSED);
+	assert_int_equal(dsm_group_join(&map, &candidate, false, &fault), DSM_JOIN_MEMBER);
+	candidate.identity = weak.identity; /* only a registered designator outweighs the product */
+	assert_int_equal(dsm_group_join(&weak, &candidate, true, &fault), DSM_JOIN_REFUSED);
 	assert_string_equal(
 		fault.text,
 		"the LUN's vendor and product are ACME VIRTUAL-DISK, but the map's are IET VIRTUAL-DISK");

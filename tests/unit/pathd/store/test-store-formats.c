@@ -160,9 +160,9 @@ static const struct store_path paths[] = {
 	  .role = POLICY_ROLE_PRIMARY },
 };
 static const struct store_map_target map_targets[] = {
-	{ DATA, ARRAY, STORE_AUTH_MUTUAL },
-	{ LOGS, ARRAY, STORE_AUTH_MUTUAL },
-	{ ARCHIVE, BACKUP, STORE_AUTH_CHAP },
+	{ DATA, ARRAY, STORE_AUTH_MUTUAL, false },
+	{ LOGS, ARRAY, STORE_AUTH_MUTUAL, false },
+	{ ARCHIVE, BACKUP, STORE_AUTH_CHAP, false },
 };
 static const struct store_map_lun map_luns[] = {
 	{ DATA, ARRAY, 0x0001000000000000, false },

@@ -225,6 +225,7 @@ static void new_path_must_agree_with_a_working_path(void **state)
 {
 	struct fixture *fixture = *state;
 
+	use_t10(fixture, "volume-0001");
 	fixture->luns[0].local_naa = 1;
 	fixture->views[2].hidden_luns = 1;
 	log_in_and_open(fixture);
@@ -237,10 +238,46 @@ static void new_path_must_agree_with_a_working_path(void **state)
 	assert_used(fixture, FULL);
 }
 
+static void serial_number_and_product_may_change_with_a_registered_naa(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_and_open(fixture);
+	fixture->luns[0].serial = 'X';
+	fixture->luns[0].product = "NEW DISK        ";
+	reconnect_all(fixture);
+	assert_used(fixture, FULL);
+	assert_int_equal(events_named(fixture, "lun-identity-accepted"), 2);
+}
+
+static void new_serial_number_does_not_excuse_a_smaller_lun(void **state)
+{
+	struct fixture *fixture = *state;
+
+	log_in_and_open(fixture);
+	fixture->luns[0].serial = 'X';
+	present_with_size(fixture, FULL - 1);
+	assert_refused(fixture);
+}
+
+static void upgraded_controller_joins_one_with_the_old_names(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->views[2].hidden_luns = 1;
+	log_in_and_open(fixture);
+	fixture->luns[0].serial = 'X';
+	fixture->luns[0].product = "NEW DISK        ";
+	fixture->views[2].hidden_luns = 0;
+	rescan(fixture, 2);
+	assert_used(fixture, FULL);
+}
+
 static void changed_serial_number_is_refused(void **state)
 {
 	struct fixture *fixture = *state;
 
+	use_t10(fixture, "volume-0001");
 	log_in_and_open(fixture);
 	fixture->luns[0].serial = 'X';
 	reconnect_all(fixture);
@@ -355,6 +392,7 @@ static void new_serial_number_and_size_can_be_accepted(void **state)
 {
 	struct fixture *fixture = *state;
 
+	use_t10(fixture, "volume-0001");
 	log_in_and_open(fixture);
 	assert_int_equal(accept_lun(fixture, NULL), 0);
 	fixture->luns[0].serial = 'X';
@@ -464,6 +502,7 @@ static void lun_is_not_accepted_while_the_old_one_is_reachable(void **state)
 {
 	struct fixture *fixture = *state;
 
+	use_t10(fixture, "volume-0001");
 	fixture->views[2].hidden_luns = 1;
 	log_in_and_open(fixture);
 	fixture->views[2].hidden_luns = 0;
@@ -479,6 +518,7 @@ static void lun_is_not_accepted_if_the_sessions_disagree(void **state)
 	struct fixture *fixture = *state;
 	struct fixture_lun lun;
 
+	use_t10(fixture, "volume-0001");
 	log_in_and_open(fixture);
 	lun = unmap(fixture);
 	lun.serial = 'X';
@@ -491,6 +531,7 @@ static void old_lun_does_not_return_to_the_map_after_an_acceptance(void **state)
 {
 	struct fixture *fixture = *state;
 
+	use_t10(fixture, "volume-0001");
 	log_in_and_open(fixture);
 	take_down(fixture, 2);
 	fixture->luns[0].serial = 'X';
@@ -518,6 +559,9 @@ int main(void)
 		BOTH_PLANES(weak_designator_must_not_change_with_the_target),
 		BOTH_PLANES(weak_designator_must_not_change_after_a_clone_was_seen),
 		BOTH_PLANES(new_path_must_agree_with_a_working_path),
+		BOTH_PLANES(serial_number_and_product_may_change_with_a_registered_naa),
+		BOTH_PLANES(new_serial_number_does_not_excuse_a_smaller_lun),
+		BOTH_PLANES(upgraded_controller_joins_one_with_the_old_names),
 		BOTH_PLANES(changed_serial_number_is_refused),
 		BOTH_PLANES(volumes_with_one_t10_id_keep_their_maps_after_restarts),
 		BOTH_PLANES(volumes_with_one_t10_id_may_swap_their_numbers),
