@@ -18,7 +18,7 @@ start_pathd
 check "the login succeeds" log_in_to "$iqn"
 check "the map has two paths" wait_map 2 60 || exit
 
-# LIO makes the NAA from the hexadecimal digits, which are the same as before.
+# LIO makes the NAA from the hexadecimal digits, and both serial numbers have the same ones.
 exec {user}<"/dev/mapper/$map"
 lio_end
 nap 15
