@@ -114,8 +114,8 @@ static int check_alias(const char *alias, struct fault *fault)
 
 static int check_config(const struct iscsi_login_config *config, struct fault *fault)
 {
-	int result = iscsi_name_check(config->initiator_name, fault);
 	char folded[ISCSI_NAME_SIZE];
+	int result = iscsi_name_normalize(config->initiator_name, folded, fault);
 
 	if (result < 0)
 		return fault_prefix(fault, "initiator name");

@@ -141,6 +141,9 @@ int options_from_login(struct manager *manager, const struct manager_login_optio
 	    iscsi_name_normalize(from->initiator, to->own_name, fault) < 0)
 		return fault_set(fault, -EINVAL, "initiator '%.100s': not a valid iSCSI name",
 				 from->initiator);
+	/* The name comes from an iface record of open-iscsi, whose spelling the target knows. */
+	if (*to->own_name && from->iface_name)
+		strcpy(to->own_name, from->initiator);
 	if (snprintf(to->iface_name, sizeof(to->iface_name), "%s", from->iface_name ?: "") >=
 	    PLANE_IFACE_SIZE)
 		return fault_set(fault, -EINVAL, "iface name '%.100s': must have at most %d bytes",

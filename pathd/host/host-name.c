@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* A host's default initiator name: open-iscsi's name if it has one, otherwise a new unique name. */
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,20 +12,44 @@
 
 #include "host-name.h"
 
+int host_name_file_value(const char *path, const char *key, char value[HOST_NAME_VALUE_SIZE])
+{
+	cleanup(fclosep) FILE *file = fopen(path, "re");
+	char line[HOST_NAME_VALUE_SIZE];
+
+	if (!file)
+		return -errno;
+	while (fgets(line, sizeof(line), file)) {
+		const char *text = strchr(line, '=');
+		int length;
+
+		if (!text || strncmp(line + strspn(line, " \t"), key, strlen(key)) != 0)
+			continue;
+		text += 1 + strspn(text + 1, " \t");
+		length = (int)strlen(text);
+		while (length > 0 && isspace((unsigned char)text[length - 1]))
+			length--;
+		if (length > 0) {
+			snprintf(value, HOST_NAME_VALUE_SIZE, "%.*s", length, text);
+			return 0;
+		}
+	}
+	return -ENOENT;
+}
+
 int host_name_read(const char *path, char out[ISCSI_NAME_SIZE], struct fault *fault)
 {
-	static const char key[] = "InitiatorName=";
-	cleanup(fclosep) FILE *file = fopen(path, "re");
-	char line[512];
+	char name[HOST_NAME_VALUE_SIZE];
+	const int code = host_name_file_value(path, "InitiatorName", name);
 
-	if (!file && errno != ENOENT)
-		return fault_set(fault, -errno, "%s", strerror(errno));
-	while (file && fgets(line, sizeof(line), file))
-		if (strncmp(line, key, strlen(key)) == 0) {
-			line[strcspn(line, " \t\r\n")] = '\0';
-			return iscsi_name_normalize(line + strlen(key), out, fault);
-		}
-	return fault_set(fault, -ENOENT, "no initiator name in %s", path);
+	if (code == -ENOENT)
+		return fault_set(fault, code, "no initiator name in %s", path);
+	if (code < 0)
+		return fault_set(fault, code, "%s", strerror(-code));
+	if (iscsi_name_normalize(name, out, fault) < 0)
+		return -EINVAL;
+	strcpy(out, name);
+	return 0;
 }
 
 int host_name_generate(char out[ISCSI_NAME_SIZE], struct fault *fault)

@@ -9,8 +9,14 @@ struct fault;
 /** open-iscsi's initiator name file. Targets may already know the host by that name. */
 #define HOST_NAME_FILE "/etc/iscsi/initiatorname.iscsi"
 
+#define HOST_NAME_VALUE_SIZE 512
+
+/** host_name_file_value - read the first value of @key from such a file. Returns -ENOENT if there is none. */
+int host_name_file_value(const char *path, const char *key, char value[HOST_NAME_VALUE_SIZE]);
+
 /**
- * host_name_read - read the initiator name from a file in open-iscsi's format.
+ * host_name_read - read the initiator name from a file in open-iscsi's format. It keeps its capital
+ * letters, as iscsid sends them, because some targets compare their access lists bytewise.
  * @out: unchanged on failure
  *
  * Returns 0, or in @fault: -ENOENT (no file, or no name in it), -EINVAL (not a valid iSCSI name),

@@ -325,7 +325,7 @@ static void report_edited_name(const struct adm *adm)
 		return;
 	adm_call_begin(&call, "GetNode", json_object_new_object());
 	if (adm_call_end(&call, ADM_QUERY_TIMEOUT_MS) == 0 &&
-	    strcmp(text_of(call.reply, "name"), name) != 0)
+	    strcasecmp(text_of(call.reply, "name"), name) != 0)
 		adm_error(adm, ADM_DONE,
 			  "pathd uses the initiator name %s, not the one in " HOST_NAME_FILE
 			  "; log out and restart iscsid.service, or see `pathctl node set --name`",

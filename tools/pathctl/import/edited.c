@@ -104,7 +104,7 @@ static bool is_new_name(const struct context *context, const char *name)
 	struct stat file, socket;
 
 	if (*seen)
-		return strcmp(seen, name) != 0;
+		return strcasecmp(seen, name) != 0;
 	return stat(HOST_NAME_FILE, &file) == 0 && stat(context->socket_path, &socket) == 0 &&
 	       changed_ns(&file) > changed_ns(&socket);
 }
@@ -121,10 +121,11 @@ static int replace_imported_name(const struct context *context, const char *curr
 				 "pathd.conf or a file in conf.d sets the name; change it there");
 	if (plan_set(&plan, "initiator", "name", name, fault) < 0)
 		return fault->code;
+	plan_keep_spelling(&plan, &earlier);
 	for (size_t i = 0; i < earlier.setting_count; i++) {
 		const struct plan_setting *old = &earlier.settings[i];
 
-		if (strcmp(old->section, "initiator") != 0 || strcmp(old->key, "name") != 0)
+		if (strcmp(old->section, "initiator") != 0 || strcmp(old->key, "alias") == 0)
 			plan_add(&plan, old->section, old->key, old->value, NULL);
 	}
 	return install(context, &plan, fault);
@@ -135,7 +136,7 @@ static int change_name(const struct context *context, struct json_object *node, 
 {
 	const bool is_stored = strcmp(text_of(node, "source"), "stored") == 0;
 
-	if (strcmp(text_of(node, "name"), name) == 0 || (is_stored && !is_new_name(context, name)))
+	if (strcasecmp(text_of(node, "name"), name) == 0 || (is_stored && !is_new_name(context, name)))
 		return 0;
 	if (has(node, "name_in_use"))
 		return fault_set(fault, -EBUSY, "%.300s", text_of(node, "name_in_use"));

@@ -3,7 +3,6 @@
  * Converts the logins that open-iscsi has now, or will make at the next boot, to sections of
  * pathd.conf. After the adoption, pathd-changeover replaces the [login] sections with stored logins.
  */
-#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
+#include "host/host-name.h"
 
 #include "pathd/iscsi-chap.h"
 #include "pathd/iscsi-name.h"
@@ -22,6 +22,7 @@
 #include "node-options.h"
 #include "node-interfaces.h"
 #include "plan.h"
+#include "write.h"
 #include "lib/open-iscsi/record.h"
 #include "lib/open-iscsi/settings.h"
 #include "running.h"
@@ -34,25 +35,11 @@
  */
 static char *read_initiator(const char *root, const char *key)
 {
-	cleanup(freep) char *path = plan_format("%s/etc/iscsi/initiatorname.iscsi", root);
-	cleanup(fclosep) FILE *file = fopen(path, "re");
-	cleanup(freep) char *line = NULL;
-	size_t size = 0;
+	cleanup(freep) char *path = plan_format("%s" HOST_NAME_FILE, root);
+	char value[HOST_NAME_VALUE_SIZE] = "";
 
-	while (file && getline(&line, &size, file) > 0) {
-		const char *value = strchr(line, '=');
-		int length;
-
-		if (!value || strncmp(line + strspn(line, " \t"), key, strlen(key)) != 0)
-			continue;
-		value += 1 + strspn(value + 1, " \t");
-		length = (int)strlen(value);
-		while (length > 0 && isspace((unsigned char)value[length - 1]))
-			length--;
-		if (length > 0)
-			return plan_format("%.*s", length, value);
-	}
-	return plan_format("%s", "");
+	host_name_file_value(path, key, value);
+	return plan_format("%s", value);
 }
 
 static void import_initiator_value(struct plan *plan, const char *root, const char *key,
@@ -529,10 +516,13 @@ static void report_fstab(struct plan *plan, const char *root)
 void import_nodes(struct plan *plan, const char *root)
 {
 	cleanup(freep) char *directory = record_directory(root);
+	cleanup(plan_free) struct plan earlier = { 0 };
 	size_t host_lines;
 
 	prctl(PR_SET_DUMPABLE, 0); /* the records contain CHAP secrets */
 	import_initiator_value(plan, root, "InitiatorName", "name");
+	import_read(&earlier, root, IMPORT_FILE);
+	plan_keep_spelling(plan, &earlier);
 	import_initiator_value(plan, root, "InitiatorAlias", "alias");
 	report_fstab(plan, root);
 	host_lines = plan->line_count;

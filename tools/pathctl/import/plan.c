@@ -9,6 +9,7 @@
 #include "base/cleanup.h"
 #include "base/hex.h"
 #include "config/syntax.h"
+#include "pathd/iscsi-name.h"
 
 #define LINE_MAX_BYTES 198 /* pathd.conf(5) */
 
@@ -256,6 +257,19 @@ int plan_add(struct plan *plan, const char *section, const char *key, const char
 	if (!plan_has(plan, section, key, value))
 		append(plan, section, key, value);
 	return 0;
+}
+
+/* An earlier import may have let pathd convert the name, and the targets know that form by now. */
+void plan_keep_spelling(struct plan *plan, const struct plan *earlier)
+{
+	const char *name = plan_get(plan, "initiator", "name");
+	const char *before = plan_get(earlier, "initiator", "name");
+	char folded[ISCSI_NAME_SIZE];
+
+	if (!name || iscsi_name_normalize(name, folded, NULL) < 0 || strcmp(name, folded) == 0)
+		return;
+	if (!before || strcasecmp(before, name) != 0 || plan_get(earlier, "initiator", "spelling"))
+		plan_set(plan, "initiator", "spelling", name, NULL);
 }
 
 void plan_drop_sections(struct plan *plan, const char *prefix)

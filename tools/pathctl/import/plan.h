@@ -154,6 +154,9 @@ bool plan_uses(const struct plan *plan, const char *key, const char *value, cons
 int plan_set_secret(struct plan *plan, const char *section, const char *key, const char *name,
 		    const char *secret, struct fault *fault);
 
+/** plan_keep_spelling - keep the capital letters of the initiator name. @earlier: the last import */
+void plan_keep_spelling(struct plan *plan, const struct plan *earlier);
+
 /**
  * plan_text - return the text of the pathd.conf(5) file, which contains no secrets, or NULL if out
  * of memory.

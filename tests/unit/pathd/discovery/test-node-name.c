@@ -44,12 +44,37 @@ static void open_iscsi_name_is_imported_on_first_start_only(void **state)
 
 	fixture->host_name_file =
 		write_file(fixture, "## do not edit\n#InitiatorName=iqn.2026-01.org.example:old\n"
-				    "InitiatorName=iqn.2026-01.org.example:Host \r\n");
+				    " InitiatorName = iqn.2026-01.org.example:Host \r\n");
 	start_first(fixture);
-	assert_string_equal(manager_node_name(fixture->manager), "iqn.2026-01.org.example:host");
+	assert_string_equal(manager_node_name(fixture->manager), "iqn.2026-01.org.example:Host");
 	write_file(fixture, "InitiatorName=iqn.2026-01.org.example:other\n");
 	fixture_restart(fixture);
-	assert_string_equal(manager_node_name(fixture->manager), "iqn.2026-01.org.example:host");
+	assert_string_equal(manager_node_name(fixture->manager), "iqn.2026-01.org.example:Host");
+}
+
+static const char *set_name_to(struct fixture *fixture, const char *name)
+{
+	assert_int_equal(manager_node_set_name(fixture->manager, name, NULL, NULL), 0);
+	fixture_run(fixture, NULL);
+	return manager_node_name(fixture->manager);
+}
+
+static void typed_name_is_folded_unless_it_is_that_of_open_iscsi(void **state)
+{
+	struct fixture *fixture = *state;
+
+	fixture->host_name_file = write_file(fixture, "InitiatorName=iqn.2026-01.org.example:a\n");
+	start_first(fixture);
+	assert_string_equal(set_name_to(fixture, "iqn.2026-01.org.example:B"),
+			    "iqn.2026-01.org.example:b");
+	write_file(fixture, "InitiatorName=iqn.2026-01.org.example:B\n");
+	assert_string_equal(set_name_to(fixture, "iqn.2026-01.org.example:B"),
+			    "iqn.2026-01.org.example:b");
+	write_file(fixture, "InitiatorName=iqn.2026-01.org.example:C\n");
+	assert_string_equal(set_name_to(fixture, "iqn.2026-01.org.example:C"),
+			    "iqn.2026-01.org.example:C");
+	fixture_log_in(fixture, NULL);
+	assert_int_equal(status_of(fixture).sessions_up, 4);
 }
 
 static void name_is_generated_once(void **state)
@@ -218,6 +243,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		ROW(open_iscsi_name_is_imported_on_first_start_only),
+		ROW(typed_name_is_folded_unless_it_is_that_of_open_iscsi),
 		ROW(name_is_generated_once),
 		ROW(clone_without_logins_gets_a_new_name),
 		ROW(copy_with_logins_is_reported_until_its_name_is_confirmed),

@@ -745,6 +745,21 @@ static void flush_on_last_del_is_not_imported_for_iscsid(void **state)
 	assert_reported(&plan, PLAN_NOT_IMPORTED, "flush_on_last_del", "iscsid");
 }
 
+static void initiator_name_keeps_the_spelling_that_is_in_use(void **state)
+{
+	static const char *const earlier[] = { "", "[initiator]\nname = iqn.2026-01.org.example:DB\n" };
+
+	put_file(*state, "etc/iscsi/initiatorname.iscsi", "InitiatorName=iqn.2026-01.org.example:DB\n");
+	for (size_t i = 0; i < ARRAY_SIZE(earlier); i++) {
+		cleanup(plan_free) struct plan plan = { 0 };
+		cleanup(freep) char *text = NULL;
+
+		put_file(*state, "etc/pathd/conf.d/00-import.conf", earlier[i]);
+		text = import(*state, &plan);
+		assert_int_equal(strstr(text, "spelling = iqn.2026-01.org.example:DB\n") != NULL, i == 0);
+	}
+}
+
 static void wwid_in_capitals_stays_without_effect(void **state)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
@@ -1531,6 +1546,7 @@ int main(void)
 		TEST(binding_is_imported_only_if_map_uses_it),
 		TEST(import_does_not_rename_an_existing_map),
 		TEST(flush_on_last_del_is_not_imported_for_iscsid),
+		TEST(initiator_name_keeps_the_spelling_that_is_in_use),
 		TEST(wwid_in_capitals_stays_without_effect),
 		TEST(file_beyond_the_limit_of_sections_is_not_written),
 		TEST(aliases_and_bindings_become_map_names),
