@@ -8,6 +8,8 @@
 #include <string.h>
 #include <sys/ioctl.h>
 
+#include "handlers.h"
+
 /* This flag tells the multipath udev rules that the table changed but the content did not. */
 #define UDEV_RELOAD DM_SUBSYSTEM_UDEV_FLAG0
 #define UDEV_SKIP_KPARTX DM_SUBSYSTEM_UDEV_FLAG1
@@ -38,6 +40,7 @@ static int load(int fd, const char *uuid, const struct dm_table *table,
 	request.target.next = sizeof(request) - sizeof(request.header);
 	snprintf(request.target.target_type, sizeof(request.target.target_type), "multipath");
 	dm_table_format(table, request.text);
+	dm_handlers_align(table);
 	result = dm_control_run(fd, DM_TABLE_LOAD, &request.header);
 	return result == 0 && check && !check->verify(check->owner) ? -ESTALE : result;
 }

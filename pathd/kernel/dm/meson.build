@@ -33,6 +33,7 @@ dm_maps_lib = static_library(
     'control.c',
     'counters.c',
     'device.c',
+    'handlers.c',
     'holder.c',
     'idle-path.c',
     'interrupt.c',

@@ -15,6 +15,7 @@
  * Source: Linux drivers/scsi/scsi_lib.c (scsi_init_command, scsi_queue_rq,
  * scsi_cmd_runtime_exceeced).
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,6 +31,7 @@
 #define CLOSE_WAIT_MS 500
 #define SAMPLE_MS 20
 #define SAMPLES_MAX 25
+#define BUSY_TRIES_MAX 3000 /* a minute, in which 1,000 other disks can take their turns */
 
 struct realloc_job {
 	struct pool_job job;
@@ -60,16 +62,26 @@ static bool read_scheduler(const struct realloc_job *realloc_job, char name[32])
 	return sscanf(from ? from + 1 : text, "%31[^] \n]", name) == 1;
 }
 
+/* In Linux 7.3, the write fails with EBUSY while another disk of the host changes its queue. */
+static void write_queue(const struct realloc_job *realloc_job, const char *file, const char *value)
+{
+	for (unsigned int i = 0; i < BUSY_TRIES_MAX; i++) {
+		if (sysfs_write_attribute(&realloc_job->address, file, value) != -EBUSY)
+			return;
+		nanosleep(&(struct timespec){ .tv_nsec = SAMPLE_MS * 1000000L }, NULL);
+	}
+}
+
 static void replace_scheduler(const struct realloc_job *realloc_job, const char *name)
 {
 	char depth[16];
 	const bool has_depth = sysfs_read_attribute(&realloc_job->address, realloc_job->depth_file,
 						    depth, sizeof(depth));
 
-	sysfs_write_attribute(&realloc_job->address, realloc_job->file, "none");
-	sysfs_write_attribute(&realloc_job->address, realloc_job->file, name);
+	write_queue(realloc_job, realloc_job->file, "none");
+	write_queue(realloc_job, realloc_job->file, name);
 	if (has_depth)
-		sysfs_write_attribute(&realloc_job->address, realloc_job->depth_file, depth);
+		write_queue(realloc_job, realloc_job->depth_file, depth);
 }
 
 struct activity {
@@ -146,7 +158,7 @@ static void run_realloc(struct pool_job *job)
 	if (!has_none && (needs_own || !realloc_job->temp_scheduler))
 		replace_scheduler(realloc_job, name);
 	else if (!has_none)
-		sysfs_write_attribute(&realloc_job->address, realloc_job->file, "none");
+		write_queue(realloc_job, realloc_job->file, "none");
 	else if (needs_own)
 		replace_scheduler(realloc_job, "mq-deadline");
 	realloc_job->temp_scheduler = needs_own && (realloc_job->temp_scheduler || has_none);
