@@ -74,6 +74,9 @@ bool map_execute(struct map *map, const struct packet *packet, uint8_t *data,
 		return false;
 	if (is_tracing)
 		trace_command(map, packet, response);
+	if (sent->cdb[0] == SCSI_PERSISTENT_RESERVE_IN && sent->cdb[1] == SCSI_PR_READ_KEYS &&
+	    response->status == SCSI_GOOD)
+		map->history.keys_read = sim_lun_count(sim, map->node->key);
 	if (packet->is_reset)
 		oracle_on_reset(map, packet);
 	if (response->status == SCSI_GOOD && sent->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT)

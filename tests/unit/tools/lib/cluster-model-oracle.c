@@ -123,16 +123,19 @@ static bool limit_fence_during_call(const struct origin *origin, const struct ma
 
 /*
  * If a registration is valid for one login, a node that reconnects all paths counts its listed keys.
- * Each interrupted REGISTER may have followed a fence, so too many of them look like one.
+ * Each interrupted REGISTER may have followed a fence, so too many of them look like one. A late
+ * REGISTER may add a key after the node has counted.
  */
 bool limit_unconfirmed_keys(const struct node *node)
 {
 	for (const struct map *map = node->maps; map < node->maps + LUNS; map++) {
+		const size_t present = sim_lun_count(&map->array->sim, node->key);
+		const size_t counted = MIN_OF(present, map->history.keys_read ?: present);
 		size_t unconfirmed = 0;
 
 		for (size_t i = 0; i < DSM_CALLER_PATHS_MAX && is_tgt(map->array); i++)
 			unconfirmed += map->caller.record.marks[i] == DSM_CALLER_UNCONFIRMED;
-		if (has_key(map) && unconfirmed >= sim_lun_count(&map->array->sim, node->key))
+		if (has_key(map) && unconfirmed >= counted)
 			return true;
 	}
 	return false;

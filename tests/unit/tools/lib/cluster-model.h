@@ -65,6 +65,7 @@ enum map_timer {
 
 /** The truth about one node on one LUN. Only the oracle uses it. */
 struct map_history {
+	size_t keys_read; /* the entries of its node in its last READ KEYS */
 	uint32_t key_step; /* when the cluster disk first had I/O with its key during this boot, or 0 */
 	bool has_lost_key;    /* since then */
 	bool has_left;        /* and has not joined again */
