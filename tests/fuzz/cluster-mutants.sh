@@ -75,10 +75,10 @@ mutant "a fence does not reserve" $fence \
 	'if (lun_reserve(lun) < 0)' 'if (false)'
 mutant "a fence does not verify" $fence \
 	'operation_run(&operation, verify_fence) < 0' 'false'
-mutant "a fence does not reset LIO" $fence \
-	'lun->is_aborted ? 0' 'lun->is_aborted || lun->map.checks_at_execution ? 0'
-mutant "a fence resets LIO immediately" $fence \
-	'cluster_sleep(PARTIAL_WRITES_MS);' ''
+mutant "a fence resets LIO" $fence \
+	'return lun_flush(lun);' 'return lun_reset(lun);'
+mutant "a fence does not wait for LIO" $fence \
+	'cluster_sleep(SLOW_WRITES_MS);' ''
 mutant "a fence does not reset a LUN that cannot abort" $fence \
 	'if (result == -EOPNOTSUPP)' 'if (result == -EOPNOTSUPP && (lun->is_aborted = !lun->map.checks_at_execution, true))'
 mutant "a fence does not reset a LUN on which the victim has no key" $fence \

@@ -14,13 +14,9 @@
 
 #include "cluster-lun.h"
 
-/*
- * By default, a victim stops its I/O within 4 s (check-interval), and LIO drops a write whose data is
- * overdue after 3 s (dataout_timeout). The last second is our margin.
- */
-#define PARTIAL_WRITES_MS 8000
-#define REREAD_MS 1000   /* our limit: `pr status` must work while a LUN hangs */
-#define RECONNECT_MS 500 /* estimate: sessions that reconnect together have logged in by then */
+#define SLOW_WRITES_MS 8000 /* our limit: how long the backing device of LIO may hold a write */
+#define REREAD_MS 1000      /* our limit: `pr status` must work while a LUN hangs */
+#define RECONNECT_MS 500    /* estimate: sessions that reconnect together have logged in by then */
 
 static uint16_t victim_of(const struct lun *lun)
 {
@@ -159,22 +155,25 @@ static int remove_victim(struct lun *lun)
 
 /* ---- third pass: end the writes that the LUN has accepted from the victim ---- */
 
-/* A reset can hang LIO while a write of a crashed victim still waits for its data. */
-static void wait_for_partial_writes(struct operation *operation)
+/* LIO cannot be reset safely, and its flush does not wait for older writes. */
+static void wait_for_slow_writes(struct operation *operation)
 {
-	bool can_hang = false;
+	bool has_lio = false;
 
 	for_each_lun(lun, operation)
-		can_hang |= lun->is_selected && lun->map.checks_at_execution;
-	if (!can_hang)
+		has_lio |= lun->is_selected && lun->map.checks_at_execution;
+	if (!has_lio)
 		return;
-	cluster_sleep(PARTIAL_WRITES_MS);
-	operation->deadline_ms += PARTIAL_WRITES_MS;
+	cluster_sleep(SLOW_WRITES_MS);
+	operation->deadline_ms += SLOW_WRITES_MS;
 }
 
 /* A missing key proves nothing: whatever has removed it may not have waited for the writes. */
 static int end_writes(struct lun *lun)
 {
+	/* A reset hangs LIO if a write of any node is waiting for its data. */
+	if (lun->map.checks_at_execution)
+		return lun_flush(lun);
 	return lun->is_aborted ? 0 : lun_reset(lun);
 }
 
@@ -238,7 +237,7 @@ int cluster_fence(const struct cluster_call *call, uint16_t node, struct fault *
 	wait_for_reconnects(&operation);
 	if (operation_run(&operation, remove_victim) < 0)
 		return fault->code;
-	wait_for_partial_writes(&operation);
+	wait_for_slow_writes(&operation);
 	if (operation_run(&operation, end_writes) < 0 ||
 	    operation_run(&operation, verify_fence) < 0)
 		return fault->code;

@@ -285,12 +285,11 @@ int lun_remove_key(struct lun *lun, enum scsi_pr_out action, uint64_t key)
 							 .service_key = key });
 }
 
-/* The daemon does not choose among the paths for a reset, and some may be in standby. */
-int lun_reset(struct lun *lun)
+/* The daemon does not choose among the paths for such a command, and some may be in standby. */
+static int execute_on_any_path(struct lun *lun, struct cluster_command command, const char *name)
 {
 	struct operation *operation = lun->operation;
 	const int64_t since_ms = cluster_now_ms();
-	struct cluster_command command = { 0 };
 	int result;
 
 	do {
@@ -302,7 +301,20 @@ int lun_reset(struct lun *lun)
 			result = execute_once(lun, &command, operation_left_ms(operation));
 		}
 	} while (is_transient(result) && operation_wait_to_retry(operation, since_ms));
-	return result < 0 ? fail_command(lun, result, "LOGICAL UNIT RESET") : 0;
+	return result < 0 ? fail_command(lun, result, name) : 0;
+}
+
+int lun_reset(struct lun *lun)
+{
+	return execute_on_any_path(lun, (struct cluster_command){ 0 }, "LOGICAL UNIT RESET");
+}
+
+int lun_flush(struct lun *lun)
+{
+	struct cluster_command command = { 0 };
+
+	command.cdb_length = scsi_cdb_synchronize_cache_10(command.cdb, 0, 0);
+	return execute_on_any_path(lun, command, "SYNCHRONIZE CACHE");
 }
 
 /* ---- what the last read has shown ---- */

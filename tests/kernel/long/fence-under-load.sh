@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# A reset can hang LIO while a write waits for its data. Node b sends large writes over a slow link, and crashes
+# An abort or a reset hangs LIO while any write waits for its data. Node b sends large writes over a slow link, and crashes
 # between 2 s before its fence and 4 s after that has started. The fencing node a (kernel data plane) and node c
 # (engine) have verified I/O with large writes too, none of which may fail.
 # Usage: fence-under-load.sh [ROUNDS]
@@ -45,9 +45,9 @@ round() { # MILLISECONDS
 
 network 4
 load_modules sch_netem
-# A write of node b takes 1.3 s, so one usually waits for its data. One of a survivor takes 0.4 s.
+# A write of node b takes 1.3 s, so one usually waits for its data. The survivors write without a pause.
 tc qdisc add dev i3 root netem rate 6mbit
-for k in 1 2 4; do tc qdisc add dev i$k root netem rate 20mbit; done
+for k in 1 2 4; do tc qdisc add dev i$k root netem rate 8mbit; done
 start_udev
 lio_disk one 64
 lio_target "$iqn" 4 one
@@ -60,9 +60,9 @@ done
 join_disk one a b c
 check "node a has both paths" wait_until 6 find_map_of one 2 || exit
 check "background I/O starts" start_traffic 3600
-start_writer a 48M --verify=crc32c --verify_backlog=4 --verify_fatal=1 --rate_iops=1
+start_writer a 48M --verify=crc32c --verify_backlog=4 --verify_fatal=1
 large_a=$spawned
-start_writer c 52M --verify=crc32c --verify_backlog=4 --verify_fatal=1 --rate_iops=1
+start_writer c 52M --verify=crc32c --verify_backlog=4 --verify_fatal=1
 large_c=$spawned
 
 for ((i = 0; i < rounds; i++)); do

@@ -47,6 +47,8 @@ static void trace_command(struct map *map, const struct packet *packet,
 		snprintf(text, sizeof(text), "%s key %u, new or victim %u",
 			 changes[command->cdb[1]], get_be16(command->data_out + 6),
 			 get_be16(command->data_out + 14));
+	else if (command->cdb[0] == SCSI_SYNCHRONIZE_CACHE_10)
+		strcpy(text, "SYNCHRONIZE CACHE");
 	else
 		snprintf(text, sizeof(text), "%s",
 			 packet->is_reset ? "LOGICAL UNIT RESET" : reads[command->cdb[1]]);
@@ -78,7 +80,9 @@ bool map_execute(struct map *map, const struct packet *packet, uint8_t *data,
 	    response->status == SCSI_GOOD)
 		map->history.keys_read = sim_lun_count(sim, map->node->key);
 	if (packet->is_reset)
-		oracle_on_reset(map, packet);
+		oracle_on_reset(map);
+	if (response->status == SCSI_GOOD && sent->cdb[0] == SCSI_SYNCHRONIZE_CACHE_10)
+		oracle_on_flush(map, packet);
 	if (response->status == SCSI_GOOD && sent->cdb[0] == SCSI_PERSISTENT_RESERVE_OUT)
 		oracle_on_change(map, packet);
 	return true;

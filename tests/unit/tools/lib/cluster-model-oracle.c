@@ -10,14 +10,14 @@
  * 4. A join never ends a fence, and no call lets a fenced user of a LUN write again.
  * 5. An unfence leaves a cluster disk only if the other nodes have left it, and then reserves nothing.
  * 6. A node with `aptpl = auto` never switches APTPL off while the LUN has keys.
- * 7. A fence resets LIO only after the writes of a crashed victim have timed out.
+ * 7. A fence never resets LIO.
  *
  * Each exception is a function whose name starts with limit_, and is one of the known limits in
  * docs/design/reservations.md.
  */
 #include "cluster-model.h"
 
-#define LIO_DATA_OUT_MS 3000 /* the default of dataout_timeout */
+#define LIO_WRITE_MS 8000 /* the documented wait */
 
 static unsigned int bit_of(const struct map *map)
 {
@@ -276,12 +276,24 @@ static void on_preempt(struct map *own, const struct packet *packet, uint64_t ke
 	fence->preempt_ms = world.now_ms;
 }
 
-void oracle_on_reset(struct map *map, const struct packet *packet)
+void oracle_on_reset(const struct map *map)
+{
+	if (is_lio(map->array))
+		violation("the reset of %s can hang LIO", map->name);
+}
+
+/* LIO's backing device may hold a write for longer than the fence waits. */
+static bool limit_slow_backing_device(const struct call *fence, const struct map *own)
+{
+	return is_lio(own->array) && world.now_ms - fence->preempt_ms >= LIO_WRITE_MS;
+}
+
+void oracle_on_flush(const struct map *map, const struct packet *packet)
 {
 	const struct call *fence = call_of(&packet->origin);
 
-	if (is_lio(map->array) && world.now_ms - fence->preempt_ms < LIO_DATA_OUT_MS)
-		violation("the reset of %s can hang LIO", map->name);
+	if (limit_slow_backing_device(fence, map))
+		forget_writes(&fence->victim->maps[map->array->index]);
 }
 
 static bool was_fenced_before(const struct origin *origin, const struct map *map)

@@ -269,7 +269,8 @@ void oracle_on_call_start(struct call *call);
 void oracle_on_call_end(struct call *call);
 /** Call after the LUN has executed the PERSISTENT RESERVE OUT in @packet with GOOD status. */
 void oracle_on_change(struct map *map, const struct packet *packet);
-void oracle_on_reset(struct map *map, const struct packet *packet);
+void oracle_on_reset(const struct map *map);
+void oracle_on_flush(const struct map *map, const struct packet *packet);
 /** Call when @call requests that @map is no cluster disk any more, and when that is stored. */
 void oracle_on_leave_request(const struct call *call, const struct map *map);
 void oracle_on_leave(struct map *map);
