@@ -39,6 +39,7 @@ executable(
   'pathd',
   files(
     'daemon/early.c',
+    'daemon/excluded-maps.c',
     'daemon/main.c',
     'daemon/options.c',
     'daemon/realtime.c',

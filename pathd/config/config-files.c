@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "base/utf8.h"
+#include "host/multipath-conf.h"
 #include "base/fault.h"
 #include "pathd/reservation-key.h"
 #include "config.h"
@@ -173,6 +175,19 @@ static void read_node_list(const char *main_path, struct config_reservation *out
 	free(file.text);
 }
 
+static void read_import_failure(const char *main_path, struct config *out)
+{
+	struct config_file file = { 0 };
+	char path[4096];
+
+	snprintf(path, sizeof(path), "%.*s%s", (int)(base_name(main_path) - main_path), main_path,
+		 MULTIPATH_CONF_FAILURE + strlen(CONFIG_DEFAULT_DIR "/"));
+	if (read_text(path, false, &file, NULL) == 0 && file.text)
+		snprintf(out->import_failure, sizeof(out->import_failure), "%s", file.text);
+	utf8_clean(out->import_failure);
+	free(file.text);
+}
+
 int config_load(const char *path, bool must_exist, const char *dropin_dir, struct config **out,
 		struct fault *fault)
 {
@@ -188,5 +203,6 @@ int config_load(const char *path, bool must_exist, const char *dropin_dir, struc
 	if (code < 0)
 		return code;
 	read_node_list(path, &(*out)->reservation);
+	read_import_failure(path, *out);
 	return 0;
 }

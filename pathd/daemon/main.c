@@ -21,6 +21,7 @@
 
 #include "control/control.h"
 #include "early.h"
+#include "excluded-maps.h"
 #include "maps/identity/identity.h"
 #include "util/log.h"
 #include "manager/manager.h"
@@ -542,6 +543,7 @@ static int check_config(const struct options *options)
 	}
 	for (size_t i = 0; i < config->skipped_count; i++)
 		fprintf(stderr, "pathd: %s\n", config->skipped[i].text);
+	excluded_maps_print(config, stderr);
 	return config->skipped_count > 0 ? EXIT_SKIPPED_LINES : EXIT_SUCCESS;
 }
 

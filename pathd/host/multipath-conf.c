@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "pathd/wwids-file.h"
 #include "base/fnv.h"
 
 #define DEPTH_MAX 2
@@ -23,13 +24,26 @@ struct parser {
 	char names[DEPTH_MAX][NAME_SIZE]; /* of the open sections */
 };
 
+/* multipath-tools treats bytes that are not ASCII, such as a byte order mark, as spaces. */
+static bool is_space(char c)
+{
+	return (unsigned char)c > 0x7f || (c && strchr(" \t\r\n", c));
+}
+
+static const char *skip_spaces(const char *text)
+{
+	while (is_space(*text))
+		text++;
+	return text;
+}
+
 /*
  * Returns the next word, brace or "quoted text", in which "" stands for one quote. Returns NULL at
  * the end of the line or at a comment. The token is stored at *@buffer, which is advanced past it.
  */
 static const char *next_word(const char **rest, char **buffer)
 {
-	const char *from = *rest + strspn(*rest, " \t\r\n");
+	const char *from = skip_spaces(*rest);
 	const bool quoted = *from == '"';
 	char *const word = *buffer;
 	char *to = word;
@@ -41,7 +55,7 @@ static const char *next_word(const char **rest, char **buffer)
 		*to++ = *from++;
 	else
 		while (*from && (quoted ? *from != '"' || from[1] == '"'
-					: !strchr(" \t\r\n\"#!{}", *from))) {
+					: !is_space(*from) && !strchr("\"#!{}", *from))) {
 			from += quoted && *from == '"';
 			*to++ = *from++;
 		}
@@ -190,22 +204,54 @@ int multipath_conf_read(struct multipath_conf_reader *reader, const char *root, 
 	return first_error;
 }
 
+struct hash {
+	uint64_t digest;
+	char bindings_file[PATH_MAX];
+	bool has_friendly_names;
+};
+
+static void hash_text(struct hash *hash, const char *text)
+{
+	hash->digest = fnv64(hash->digest, text, strlen(text) + 1);
+}
+
 static void hash_entry(void *owner, const struct conf_entry *entry)
 {
-	uint64_t *digest = owner;
+	struct hash *hash = owner;
 
-	*digest = fnv64(*digest, entry->section, strlen(entry->section) + 1);
-	*digest = fnv64(*digest, &entry->block, sizeof(entry->block));
-	*digest = fnv64(*digest, entry->key, strlen(entry->key) + 1);
-	*digest = fnv64(*digest, entry->value, strlen(entry->value) + 1);
+	hash_text(hash, entry->section);
+	hash->digest = fnv64(hash->digest, &entry->block, sizeof(entry->block));
+	hash_text(hash, entry->key);
+	hash_text(hash, entry->value);
+	hash->has_friendly_names |= strcmp(entry->key, "user_friendly_names") == 0;
+	if (strcmp(entry->key, "bindings_file") == 0)
+		snprintf(hash->bindings_file, sizeof(hash->bindings_file), "%s", entry->value);
+}
+
+/* pathd's own lines are not settings. */
+static void hash_bindings(struct hash *hash, const char *root)
+{
+	cleanup(fclosep) FILE *file = NULL;
+	char path[2 * PATH_MAX], line[600], name[256], wwid[256];
+
+	snprintf(path, sizeof(path), "%s%s", root, hash->bindings_file);
+	file = fopen(path, "re");
+	while (file && fgets(line, sizeof(line), file))
+		if (sscanf(line, "%255s %255s", name, wwid) == 2 && name[0] != '#' &&
+		    !strstr(line, BINDINGS_MARK)) {
+			hash_text(hash, name);
+			hash_text(hash, wwid);
+		}
 }
 
 int multipath_conf_digest(const char *root, struct multipath_conf_digest *out, struct fault *fault)
 {
-	uint64_t digest = 0;
-	struct multipath_conf_reader reader = { .visit = hash_entry, .owner = &digest };
+	struct hash hash = { .bindings_file = BINDINGS_FILE };
+	struct multipath_conf_reader reader = { .visit = hash_entry, .owner = &hash };
 	const int code = multipath_conf_read(&reader, root, fault);
 
-	snprintf(out->text, sizeof(out->text), "%" PRIx64, digest);
+	if (hash.has_friendly_names)
+		hash_bindings(&hash, root);
+	snprintf(out->text, sizeof(out->text), "%" PRIx64, hash.digest);
 	return code;
 }

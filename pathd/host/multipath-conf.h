@@ -45,6 +45,8 @@ int multipath_conf_read(struct multipath_conf_reader *reader, const char *root,
 
 /* The digest of the version that pathd's configuration was last converted from. */
 #define MULTIPATH_CONF_CONVERTED "/etc/pathd/import/multipath-digest"
+/* Exists while the last conversion has failed, and has the reason. pathd reads it with pathd.conf. */
+#define MULTIPATH_CONF_FAILURE "/etc/pathd/import/multipath-failure"
 #define MULTIPATH_CONF_NO_SETTINGS "0"
 
 struct multipath_conf_digest {
@@ -52,7 +54,7 @@ struct multipath_conf_digest {
 };
 
 /**
- * multipath_conf_digest - hash the settings of the same files, without their comments and layout.
+ * multipath_conf_digest - hash the settings of the same files and the bindings, without comments and layout.
  *
  * Returns the same as multipath_conf_read(). Blocks.
  */

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
 # The target's backing device holds a write of the victim, but completes flushes at once. After a fence has
 # succeeded, that write must not be stored. On tgt, the first fence times out, and its retry finds no key.
-# Usage: fence-slow-write.sh lio|lio-stalled|tgt
+# Usage: fence-slow-write.sh lio|stalled|tgt
 kernel_virtual_time=yes
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
@@ -10,7 +10,7 @@ kernel_virtual_time=yes
 medium() { dd "if=$loop" bs=4k skip=256 count=1 iflag=direct status=none | od -An -tu1 -N1 | tr -d ' '; }
 holds_write() { [ "$(dmsetup status slow | awk '$3 == "delay" { print $5 }')" -gt 0 ]; }
 
-declare -A delays_ms=([lio]=7000 [lio-stalled]=11000 [tgt]=50000)
+declare -A delays_ms=([lio]=7000 [stalled]=11000 [tgt]=50000)
 delay_ms=${delays_ms[$1]}
 network 2
 start_udev
@@ -45,7 +45,7 @@ kill -STOP "$pid_b"
 [ "$1" != tgt ] || refused "the first fence times out" "LOGICAL UNIT RESET" 1 agent off b
 check "a fence succeeds" wait_until 6 agent off b
 before=$(medium)
-if [ "$1" = lio-stalled ]; then
+if [ "$1" = stalled ]; then
 	nap 60
 	expected_failure "a fence waits only 8 s for the backing device of LIO" "expected '$before'" \
 		equals "the data does not change after the fence" "$(medium)" "$before"

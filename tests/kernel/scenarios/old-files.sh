@@ -107,7 +107,20 @@ cp $conf "$work/good.conf"
 echo 'invalid line' >/etc/pathd/pathd.conf && set_for_map a3 'alias fourth'
 warns "multipath -r warns if pathd rejects the reload" "not in effect" multipath -r
 : >/etc/pathd/pathd.conf
-equals "the next reconfigure applies that edit" "$(multipathd reconfigure) $(name_of a3)" "ok fourth"
+ctl reload >&2
+equals "the status reports the failed conversion" "$(reported)" multipath.conf
+equals "the next reconfigure applies that edit" "$(multipathd reconfigure) $(name_of a3)$(reported)" "ok fourth"
+
+block defaults 'user_friendly_names yes' >$conf
+printf '%s\n' "mpatha $(lio_wwid a1)" "mpathb $(lio_wwid a3)" >/etc/multipath/bindings
+equals "the bindings name the maps" "$(multipathd reconfigure) $(name_of a1) $(name_of a3)" "ok mpatha mpathb"
+printf '%s\n' "mpatha $(lio_wwid a3)" "mpathb $(lio_wwid a1)" >/etc/multipath/bindings
+equals "the bindings of another node swap the names" "$(multipathd reconfigure) $(name_of a1) $(name_of a3)" "ok mpathb mpatha"
+: >/etc/multipath/bindings
+
+printf '%s\n' '[claim]' 'exclude = "LIO-ORG/*" # the backup array' >"$work/excluding.conf"
+refused "--check-config names an exclude that applies to a map" 'exclude = LIO-ORG/\*. applies to the existing map mpatha' 0 \
+	"$scenario_build/pathd/pathd" --check-config --config "$work/excluding.conf"
 for guide in ceph hpe pure dell netapp ovirt; do
 	(. "$kernel_lib/long/migration/configurations" && configure_$guide) >$conf
 	check "the file that $guide recommends is converted" ctl import --edited $conf

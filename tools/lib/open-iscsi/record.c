@@ -318,6 +318,17 @@ static void print_all(FILE *out, const struct record *record, enum record_view v
 			print_line(out, record->lines[i].key, record->lines[i].value, view);
 }
 
+bool record_next_unknown(const struct record *record, size_t *position, const char **key)
+{
+	while (*position < record->count) {
+		*key = record->lines[(*position)++].key;
+		if (!record_is_valid_key(record->kind, *key) && !is_mark(*key) &&
+		    *record_get(record, *key))
+			return true;
+	}
+	return false;
+}
+
 char *record_format(const struct record *record, enum record_view view)
 {
 	char *text = NULL;

@@ -84,6 +84,12 @@ int record_mark_explicit(struct record *record, const char *key);
 bool record_is_explicit(const struct record *record, const char *key);
 
 /**
+ * record_next_unknown - find the next key with a value that only a newer open-iscsi knows.
+ * @position: 0 before the first call
+ */
+bool record_next_unknown(const struct record *record, size_t *position, const char **key);
+
+/**
  * record_parse - parse the contents of one record file.
  *
  * Unknown keys are preserved and written back. Returns 0 and sets *out, or -EINVAL or -ENOMEM.

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/cleanup.h"
+
 #include "doctor.h"
 
 #define MASK_ISCSID "`systemctl mask --now iscsid.socket iscsid.service`"
@@ -63,6 +65,32 @@ static void check_multipathd(struct doctor *doctor)
 		add_finding(doctor, LEVEL_OK, "multipathd", NULL,
 			    "running alongside pathd (coexist-with-multipathd = yes); its blacklist "
 			    "excludes pathd's disks");
+}
+
+static bool lvm_asks_udev(const struct doctor *doctor, const char *path)
+{
+	cleanup(fclosep) FILE *file = machine_open(doctor, path);
+	char line[256], source[8];
+
+	while (file && fgets(line, sizeof(line), file))
+		if (sscanf(line, " external_device_info_source = \"%7[a-z]", source) == 1)
+			return strcmp(source, "udev") == 0;
+	return false;
+}
+
+/* By default, LVM recognizes a path only by a UUID prefix or a file that multipathd acts on too. */
+static void check_lvm(struct doctor *doctor)
+{
+	cleanup(fclosep) FILE *installed = machine_open(doctor, "/etc/lvm/lvm.conf");
+
+	if (installed && doctor->kernel_plane && doctor->config->daemon.coexist_with_multipathd &&
+	    !lvm_asks_udev(doctor, "/etc/lvm/lvmlocal.conf") &&
+	    !lvm_asks_udev(doctor, "/etc/lvm/lvm.conf"))
+		add_finding(doctor, LEVEL_WARNING, "LVM",
+			    "set external_device_info_source = \"udev\" in the section devices of "
+			    "/etc/lvm/lvm.conf",
+			    "with coexist-with-multipathd, it takes the paths of pathd's maps for "
+			    "duplicate volumes");
 }
 
 /* When iscsid starts, it logs in again on every session whose sysfs creator is not -1. */
@@ -196,6 +224,11 @@ static void check_foreign_sessions(struct doctor *doctor)
 }
 
 const struct check conflict_checks[] = {
-	{ check_multipathd }, { check_iscsid },           { check_open_iscsi },
-	{ check_next_boot },  { check_foreign_sessions }, { 0 },
+	{ check_multipathd },
+	{ check_lvm },
+	{ check_iscsid },
+	{ check_open_iscsi },
+	{ check_next_boot },
+	{ check_foreign_sessions },
+	{ 0 },
 };

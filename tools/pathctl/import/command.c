@@ -94,6 +94,8 @@ static enum status execute(struct context *context, const struct plan *plan, con
 	if (import_write(plan, root, &fault) < 0 || decisions_write(plan, root, &fault) < 0 ||
 	    import_write_file(root, MULTIPATH_CONF_CONVERTED, digest, 0600, &fault) < 0)
 		return report_error(context, NULL, "%s", fault.text);
+	if (!*root)
+		unlink(MULTIPATH_CONF_FAILURE);
 	return migrates ? migration_run(context, plan->keeps_iscsid ? "keep_iscsid" : "import")
 			: STATUS_DONE;
 }

@@ -136,7 +136,8 @@ static int change_name(const struct context *context, struct json_object *node, 
 {
 	const bool is_stored = strcmp(text_of(node, "source"), "stored") == 0;
 
-	if (strcasecmp(text_of(node, "name"), name) == 0 || (is_stored && !is_new_name(context, name)))
+	if (strcasecmp(text_of(node, "name"), name) == 0 ||
+	    (is_stored && !is_new_name(context, name)))
 		return 0;
 	if (has(node, "name_in_use"))
 		return fault_set(fault, -EBUSY, "%.300s", text_of(node, "name_in_use"));
@@ -202,15 +203,13 @@ static void warn_of_skipped_lines(const struct context *context, const struct pl
 			    plan->lines[i].how);
 }
 
-static int apply_maps(const struct context *context, struct fault *fault)
+static int convert_maps(const struct context *context, struct fault *fault)
 {
 	cleanup(plan_free) struct plan plan = { 0 };
 	cleanup(json_putp) struct json_object *maps = NULL;
 	struct multipath_conf_digest digest;
 	struct effective_dump dump = { 0 };
 
-	if (coexists_with_multipathd())
-		return 0;
 	if (multipath_conf_digest("", &digest, fault) < 0)
 		return fault->code;
 	if (access(PLAN_BUILT_IN, F_OK) == 0)
@@ -224,6 +223,23 @@ static int apply_maps(const struct context *context, struct fault *fault)
 	warn_of_skipped_lines(context, &plan);
 	return import_write_file("", MULTIPATH_CONF_CONVERTED,
 				 plan.waits_for_close ? INCOMPLETE : digest.text, 0600, fault);
+}
+
+/* Storage drivers discard the warnings of `multipathd reconfigure`, so the status reports a failure. */
+static int apply_maps(const struct context *context, struct fault *fault)
+{
+	int code;
+
+	if (coexists_with_multipathd())
+		return 0;
+	unlink(MULTIPATH_CONF_FAILURE);
+	code = convert_maps(context, fault);
+	if (code < 0 && import_make_directories("", NULL) == 0) {
+		import_write_file("", MULTIPATH_CONF_CONVERTED, INCOMPLETE, 0600, NULL);
+		import_write_file("", MULTIPATH_CONF_FAILURE, fault->text, 0644, NULL);
+		call(context, "Reload", NULL, NULL, &(struct fault){ 0 });
+	}
+	return code;
 }
 
 /* ---- the command ---- */

@@ -58,7 +58,15 @@ void import_node_options(struct plan *plan, const struct record *record, const c
 			 uint32_t disk_timeout_s)
 {
 	struct setting setting;
+	const char *key;
 
+	for (size_t position = 0; record_next_unknown(record, &position, &key);) {
+		cleanup(freep) char *what =
+			plan_format("%s = %s", key,
+				    strstr(key, "password") ? "(hidden)" : record_get(record, key));
+
+		plan_report(plan, PLAN_NOT_IMPORTED, what, "pathd does not know this setting");
+	}
 	for (size_t position = 0; setting_next(record, &position, &setting);) {
 		if (setting.effect == SETTING_OPTION &&
 		    strcmp(setting.option->option, "nop-timeout") == 0)

@@ -190,9 +190,11 @@ static void import_discovery_portal(struct plan *plan, const struct record *reco
 	}
 	plan_report_item(plan, PLAN_IMPORTED, &item, "[%s]", section);
 	if (strcmp(record_get(record, "discovery.sendtargets.use_discoveryd"), "Yes") == 0)
-		plan_report(plan, PLAN_NOT_IMPORTED, what,
-			    "use_discoveryd: pathd does not log in to new targets "
-			    "automatically; use `pathctl login --persistent`");
+		plan_report(
+			plan, PLAN_NOT_IMPORTED, what,
+			"use_discoveryd: pathd does not log in to new targets "
+			"automatically; after each change, run `pathctl login --all %s --persistent`",
+			portal);
 	import_chap(plan, record, &discovery_auth, section, name);
 }
 
@@ -325,9 +327,12 @@ static void import_node(struct plan *plan, const struct node_binding *binding, c
 	if (!is_needed(plan, binding)) {
 		plan_report(plan, PLAN_NOT_NEEDED, what,
 			    "%s and no automatic startup; to log in later, run `pathctl "
-			    "target add %s %s` and `pathctl login %s`",
+			    "target add %s %s` and `pathctl login %s`%s",
 			    binding->in_use ? "a session that stays with iscsid," : "no session",
-			    target, portal, target);
+			    target, portal, target,
+			    *record_get(record, "node.session.auth.password")
+				    ? " with --user and --secret-file"
+				    : "");
 		return;
 	}
 	if (!reason &&
