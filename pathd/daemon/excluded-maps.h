@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Tells `pathd --check-config` which existing maps the configuration excludes. */
+/* Finds the existing maps that the configuration excludes, for `pathd --check-config`. */
 #pragma once
 
 #include <stdio.h>

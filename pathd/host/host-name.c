@@ -25,7 +25,8 @@ int host_name_file_value(const char *path, const char *key, char value[HOST_NAME
 		const char *text = strchr(line, '=');
 		int length;
 
-		if (!text || strncmp(line + strspn(line, " \t" BYTE_ORDER_MARK), key, strlen(key)) != 0)
+		if (!text ||
+		    strncmp(line + strspn(line, " \t" BYTE_ORDER_MARK), key, strlen(key)) != 0)
 			continue;
 		text += 1 + strspn(text + 1, " \t");
 		length = (int)strlen(text);

@@ -86,14 +86,17 @@ void stale_records_on_logout(const struct target *target)
 {
 	struct manager *manager = target->manager;
 	struct map_record *record;
+	bool has_retired = false;
 
 	if (has_logins(target))
 		return;
 	list_for_each(record, &manager->maps->records, node) {
-		map_record_retire_target(manager, record, target->name);
+		has_retired |= map_record_retire_target(manager, record, target->name);
 		if (map_record_has_target(record, target->name) && is_logged_out(manager, record))
 			expiry_add_record(manager, record);
 	}
+	if (has_retired)
+		map_place_refused(manager);
 }
 
 static bool is_unreachable(const struct target *target)

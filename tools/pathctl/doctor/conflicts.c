@@ -67,7 +67,7 @@ static void check_multipathd(struct doctor *doctor)
 			    "excludes pathd's disks");
 }
 
-static bool lvm_asks_udev(const struct doctor *doctor, const char *path)
+static bool lvm_uses_udev(const struct doctor *doctor, const char *path)
 {
 	cleanup(fclosep) FILE *file = machine_open(doctor, path);
 	char line[256], source[8];
@@ -84,8 +84,8 @@ static void check_lvm(struct doctor *doctor)
 	cleanup(fclosep) FILE *installed = machine_open(doctor, "/etc/lvm/lvm.conf");
 
 	if (installed && doctor->kernel_plane && doctor->config->daemon.coexist_with_multipathd &&
-	    !lvm_asks_udev(doctor, "/etc/lvm/lvmlocal.conf") &&
-	    !lvm_asks_udev(doctor, "/etc/lvm/lvm.conf"))
+	    !lvm_uses_udev(doctor, "/etc/lvm/lvmlocal.conf") &&
+	    !lvm_uses_udev(doctor, "/etc/lvm/lvm.conf"))
 		add_finding(doctor, LEVEL_WARNING, "LVM",
 			    "set external_device_info_source = \"udev\" in the section devices of "
 			    "/etc/lvm/lvm.conf",

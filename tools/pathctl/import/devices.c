@@ -147,6 +147,30 @@ static bool is_configured(const struct conf *conf, unsigned int block)
 	return false;
 }
 
+/* covers() cannot judge a list of products. */
+static void report_overlap(struct plan *plan, const struct conf *conf, const struct device *devices,
+			   unsigned int block)
+{
+	const struct device *device = &devices[block];
+
+	if (!device->covered_by || !is_configured(conf, block) ||
+	    !strchr(device->product->value, '|'))
+		return;
+	for (unsigned int other = 1; other <= conf->blocks; other++)
+		if (devices[other].covered_by && is_configured(conf, other) &&
+		    covers(devices[other].vendor, device->vendor) && !device->covered_by[other] &&
+		    !devices[other].covered_by[block]) {
+			cleanup(freep) struct plan_item *item = conf_describe(device->product);
+
+			plan_report(
+				plan, PLAN_CHANGED, item->what,
+				"a new product that also matches %s gets the settings of only one "
+				"of the two devices; write one device for each product",
+				devices[other].product->value);
+			return;
+		}
+}
+
 /* A rule must follow the broader ones, so it shares their file. */
 static bool is_built_in(const struct conf *conf, const struct device *device)
 {
@@ -178,6 +202,8 @@ static void import_rules(struct plan *plan, struct plan *products, const struct 
 			if (devices[block].cover_count == count)
 				import_rule(is_built_in(conf, &devices[block]) ? products : plan,
 					    conf, &devices[block]);
+	for (unsigned int block = 1; block <= conf->blocks; block++)
+		report_overlap(plan, conf, devices, block);
 	for (unsigned int block = 1; block <= conf->blocks; block++)
 		free(devices[block].covered_by);
 }

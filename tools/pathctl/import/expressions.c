@@ -70,7 +70,10 @@ static bool is_usable(const char *pattern, size_t size)
 
 char *expression_wwid_pattern(const struct conf_entry *wwid)
 {
-	cleanup(freep) char *pattern = to_pattern(wwid);
+	/* A glob would ignore the case of hexadecimal digits, unlike multipath-tools. */
+	const bool has_capitals = !is_negated(wwid) && strpbrk(text_of(wwid), "ABCDEF");
+	cleanup(freep) char *pattern = has_capitals ? plan_format("~%s", text_of(wwid))
+						    : to_pattern(wwid);
 
 	return is_usable(pattern, PATTERN_PRODUCT_SIZE) ? plan_format("wwid:%s", pattern) : NULL;
 }

@@ -51,10 +51,13 @@ static void import_initiator_value(struct plan *plan, const char *root, const ch
 
 	if (!value[0])
 		return;
-	if (plan_set(plan, "initiator", option, value, &fault) < 0)
-		plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
-	else
+	if (plan_set(plan, "initiator", option, value, &fault) == 0) {
 		plan_report(plan, PLAN_IMPORTED, what, "[initiator] %s = %s", option, value);
+		return;
+	}
+	plan->lacks_login |= strcmp(option, "name") ==
+			     0; /* the targets would reject another name */
+	plan_report(plan, PLAN_NOT_IMPORTED, what, "%s", fault.text);
 }
 
 /* ---- credentials ---- */

@@ -40,6 +40,12 @@ static const struct row rows[] = {
 	  "\f\xef\xbb\xbf\xef\xbb\xbf [device \"IET/*\"]\nretry-count = 7\n", NULL },
 	{ "a byte order mark", "\xef\xbb\xbf[session]\npath-timeout = 100ms\n", NULL },
 
+	{ "a regular expression without ~ is rejected", "[claim]\nexclude = ACME/.*\n",
+	  "exclude=ACME/.*: use only the wildcards * and ?, or start a regular expression with ~, test.conf:2" },
+	{ "a WWID with 0x is rejected", "[claim]\nexclude = wwid:0x600a\n",
+	  "exclude=wwid:0x600a: write the WWID as `pathctl map show` does, with 3 before an NAA, test.conf:2" },
+	{ "a transport in a device header is rejected", "[device \"iscsi:A/*\"]\n",
+	  "[device \"iscsi:A/*\"]: must be [device \"VENDOR/PRODUCT\"], test.conf:1" },
 	{ "a list with commas is rejected", "[claim]\nexclude = IET/*, LIO-ORG/*\n",
 	  "exclude=IET/*, LIO-ORG/*: " LIST ", test.conf:2" },
 	{ "a list with spaces is rejected", "[claim]\nexclude = DGC/RAID HP/MSA\n",

@@ -246,6 +246,22 @@ static void target_with_chap_cannot_join_map_without_chap(void **state)
 	assert_null(fixture_map(fixture, NULL));
 }
 
+static void refused_target_joins_when_the_old_one_is_removed(void **state)
+{
+	const struct manager_login_options without = { 0 };
+	const struct manager_login_options chap = { .has_auth = true,
+						    .auth = STORE_AUTH_CHAP,
+						    .secret = &secret };
+	struct fixture *fixture = *state;
+
+	log_in(fixture, ALPHA, 0, &without);
+	log_in(fixture, BETA, 1, &chap);
+	assert_int_equal(refusals_of(fixture).count, 1);
+	log_out(fixture, ALPHA);
+	assert_int_equal(refusals_of(fixture).count, 0);
+	assert_int_equal(fixture_map(fixture, "mpath0")->path_count, 1);
+}
+
 static void volume_moves_to_a_target_with_chap(void **state)
 {
 	const struct manager_login_options without = { 0 };
@@ -549,6 +565,7 @@ int main(void)
 		ROW(targets_with_globally_unique_wwid_share_a_map),
 		ROW(target_without_chap_cannot_join_map_with_chap),
 		ROW(target_with_chap_cannot_join_map_without_chap),
+		ROW(refused_target_joins_when_the_old_one_is_removed),
 		ROW(volume_moves_to_a_target_with_chap),
 		ROW(chap_can_be_switched_one_target_at_a_time),
 		ROW(refused_chap_target_joins_once_all_use_chap),

@@ -266,6 +266,10 @@ static const struct row conf_rows[] = {
 	{ "multipaths {\nmultipath {\nwwid 3600a\nalias a\n}\nmultipath {\nwwid 3600a\nfailback "
 	  "manual\n}\n}",
 	  PLAN_IMPORTED, "[map 3600a]\nname = a\nfailback = manual\n" },
+	{ "blacklist {\nwwid 3600A\n}", PLAN_IMPORTED, "exclude = wwid:~3600A\n" },
+	{ "devices {\ndevice {\nvendor A\nproduct \"B 9|C\"\nfailback manual\n}\n"
+	  "device {\nvendor A\nproduct B\nno_path_retry queue\n}\n}",
+	  PLAN_CHANGED, "only one of the two devices" },
 	{ "blacklist {\nwwid \"3600 a]\"\n}", PLAN_IMPORTED, "exclude = wwid:~3600 a]\n" },
 	{ "blacklist {\nwwid \"3600 ;a\"\n}", PLAN_NOT_IMPORTED, "do not fit" },
 	{ "blacklist {\nwwid " WWID "\n}", PLAN_IMPORTED, "[map " WWID "]\nuse = no\n" },
@@ -747,16 +751,19 @@ static void flush_on_last_del_is_not_imported_for_iscsid(void **state)
 
 static void initiator_name_keeps_the_spelling_that_is_in_use(void **state)
 {
-	static const char *const earlier[] = { "", "[initiator]\nname = iqn.2026-01.org.example:DB\n" };
+	static const char *const earlier[] = { "",
+					       "[initiator]\nname = iqn.2026-01.org.example:DB\n" };
 
-	put_file(*state, "etc/iscsi/initiatorname.iscsi", "InitiatorName=iqn.2026-01.org.example:DB\n");
+	put_file(*state, "etc/iscsi/initiatorname.iscsi",
+		 "InitiatorName=iqn.2026-01.org.example:DB\n");
 	for (size_t i = 0; i < ARRAY_SIZE(earlier); i++) {
 		cleanup(plan_free) struct plan plan = { 0 };
 		cleanup(freep) char *text = NULL;
 
 		put_file(*state, "etc/pathd/conf.d/00-import.conf", earlier[i]);
 		text = import(*state, &plan);
-		assert_int_equal(strstr(text, "spelling = iqn.2026-01.org.example:DB\n") != NULL, i == 0);
+		assert_int_equal(strstr(text, "spelling = iqn.2026-01.org.example:DB\n") != NULL,
+				 i == 0);
 	}
 }
 
