@@ -8,9 +8,9 @@ set -u
 needs fio jq python3 qemu-io
 
 scripted_portals=4 start_scripted --lun 0=unit-a,33554432 || exit 1
-good=${scripted_ports[0]} other=${scripted_ports[1]} unverified=${scripted_ports[2]} moving=${scripted_ports[3]}
+good=${scripted_ports[0]} other=${scripted_ports[1]} renamed=${scripted_ports[2]} moving=${scripted_ports[3]}
 scripted portal "$other" identity unit-x >/dev/null
-scripted portal "$unverified" serial another-serial >/dev/null
+scripted portal "$renamed" serial another-serial >/dev/null
 # Make the polling interval very long: the target's notifications must be sufficient.
 start_pathd - <<CONF
 [session]
@@ -29,10 +29,10 @@ commands() { # PORT: print the number of commands of all types that the map sent
 	ctl path list --json | jq "[.paths[] | select(.portal == \"127.0.0.1:$1\" and .map == \"$map\") | .stats |
 		.reads + .writes + .others + .errors] | add // 0"
 }
+check "a path with the same registered NAA joins the map in spite of its serial number" wait_until 5 has_usable "$map" 3
+check "log out of that portal" ctl logout "$attach_target" --portal "127.0.0.1:$renamed"
 check "the map has only the two paths to the right LUN" wait_until 5 has_usable "$map" 2
 check "a path with a different WWID at login goes into another map" eval '[ "$(map_of $other)" != "$map" ] && [ -n "$(map_of $other)" ]'
-check "a path with the same WWID but a different serial number is in no map" eval '[ -z "$(map_of $unverified)" ]'
-check "a lun-skipped event reports that path" has_event lun-skipped
 
 # ---- the LUN changes on a path that is in use ----
 

@@ -3,6 +3,7 @@
 
 #include "base/cleanup.h"
 #include "base/pattern.h"
+#include "config/config.h"
 
 #include "conf-entries.h"
 #include "plan.h"
@@ -68,23 +69,44 @@ static bool is_usable(const char *pattern, size_t size)
 	return strlen(pattern) < size && !strpbrk(pattern, "\";") && pattern_is_valid(pattern);
 }
 
+/* Returns @pattern if pathd.conf accepts it. Otherwise frees it, and returns NULL. */
+static char *keep_if_accepted(char *pattern)
+{
+	cleanup(freep) char *text = plan_format("[claim]\nexclude = %s\n", pattern);
+	cleanup(config_freep) struct config *config = NULL;
+
+	if (config_load_text("", text, &config, &(struct fault){ 0 }) == 0)
+		return pattern;
+	free(pattern);
+	return NULL;
+}
+
+static char *to_expression(const struct conf_entry *entry)
+{
+	return plan_format("%s~%s", is_negated(entry) ? "!" : "", text_of(entry));
+}
+
 char *expression_wwid_pattern(const struct conf_entry *wwid)
 {
 	/* A glob would ignore the case of hexadecimal digits, unlike multipath-tools. */
-	const bool has_capitals = !is_negated(wwid) && strpbrk(text_of(wwid), "ABCDEF");
-	cleanup(freep) char *pattern = has_capitals ? plan_format("~%s", text_of(wwid))
-						    : to_pattern(wwid);
+	cleanup(freep) char *pattern = strpbrk(text_of(wwid), "ABCDEF") ? to_expression(wwid)
+									: to_pattern(wwid);
 
-	return is_usable(pattern, PATTERN_PRODUCT_SIZE) ? plan_format("wwid:%s", pattern) : NULL;
+	return is_usable(pattern, PATTERN_PRODUCT_SIZE)
+		       ? keep_if_accepted(plan_format("wwid:%s", pattern))
+		       : NULL;
 }
 
 char *expression_device_pattern(const struct conf_entry *vendor, const struct conf_entry *product)
 {
 	cleanup(freep) char *one = to_pattern(vendor);
-	cleanup(freep) char *other = to_pattern(product);
+	/* As a glob, "G3 FC/iSCSI" would look like a list. */
+	cleanup(freep) char *other = strchr(text_of(product), '/') ? to_expression(product)
+								   : to_pattern(product);
 
 	if (!is_usable(one, PATTERN_VENDOR_SIZE) || strchr(one, '/') ||
+	    (strchr(one, ':') && !pattern_expression(one)) ||
 	    !is_usable(other, PATTERN_PRODUCT_SIZE))
 		return NULL;
-	return plan_format("%s/%s", one, other);
+	return keep_if_accepted(plan_format("%s/%s", one, other));
 }

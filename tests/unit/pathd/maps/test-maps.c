@@ -623,7 +623,10 @@ static void alua_states_determine_path_groups(void **state)
 	assert_int_equal(fixture_map_path(fixture_map(fixture, NULL), 1)->group, 0);
 	assert_int_equal(manager_policy_set(fixture->manager, fixture_map(fixture, NULL)->name,
 					    "round-robin", NULL, 0, NULL, false, &fault),
-			 -EINVAL); /* it would use non-optimized ports */
+			 0);
+	fixture_run(fixture, NULL);
+	assert_string_equal(fixture_map(fixture, NULL)->policy, "round-robin-subset");
+	assert_int_equal(paths_in_group(fixture, 0), 2);
 	fixture->alua_states[1] = DSM_ALUA_NON_OPTIMIZED;
 	fixture->alua_states[2] = DSM_ALUA_NON_OPTIMIZED;
 	fixture->alua_states[3] = DSM_ALUA_OPTIMIZED;

@@ -457,7 +457,7 @@ static void wwid_with_date_suffix_is_a_different_lun(void **state)
 		fixture, "INSERT INTO maps VALUES ('360000000000000000000000000000001-20261222',"
 			 " 'snapshot', '', '', '', '', '', 0, '', 0, 0, 0);"
 			 "INSERT INTO map_targets VALUES"
-			 " ('360000000000000000000000000000001-20261222', '" ALPHA "', 0)");
+			 " ('360000000000000000000000000000001-20261222', '" ALPHA "', 0, 0)");
 	log_in(fixture, BETA, 1, NULL);
 	log_in(fixture, ALPHA, 0, NULL);
 	assert_int_equal(search(fixture, ALPHA).maps, 2);

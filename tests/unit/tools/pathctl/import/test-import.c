@@ -266,6 +266,10 @@ static const struct row conf_rows[] = {
 	{ "multipaths {\nmultipath {\nwwid 3600a\nalias a\n}\nmultipath {\nwwid 3600a\nfailback "
 	  "manual\n}\n}",
 	  PLAN_IMPORTED, "[map 3600a]\nname = a\nfailback = manual\n" },
+	{ "blacklist {\ndevice {\nvendor HP\nproduct \"G3 FC/iSCSI\"\n}\n}", PLAN_IMPORTED,
+	  "exclude = *HP*/~G3 FC/iSCSI\n" },
+	{ "devices {\ndevice {\nvendor A\nproduct \"L\xdcN\"\nfailback manual\n}\n}",
+	  PLAN_NOT_IMPORTED, "invalid" },
 	{ "blacklist {\nwwid 3600A\n}", PLAN_IMPORTED, "exclude = wwid:~3600A\n" },
 	{ "devices {\ndevice {\nvendor A\nproduct \"B 9|C\"\nfailback manual\n}\n"
 	  "device {\nvendor A\nproduct B\nno_path_retry queue\n}\n}",
