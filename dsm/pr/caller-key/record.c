@@ -109,6 +109,9 @@ void caller_abandon_change(struct dsm_caller *caller)
 {
 	if (caller->record.changing)
 		caller_mark(caller, caller->record.changing, DSM_CALLER_UNCONFIRMED);
+	/* The removal of a first key sets the LUN's APTPL bit too, so it needs that key's flags. */
+	if (caller->record.changing && caller->record.key == 0)
+		caller->record.flags = caller->record.next_flags;
 	caller->record.changing = 0;
 }
 
