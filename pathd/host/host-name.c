@@ -29,7 +29,9 @@ int host_name_file_value(const char *path, const char *key, char value[HOST_NAME
 		    strncmp(line + strspn(line, " \t" BYTE_ORDER_MARK), key, strlen(key)) != 0)
 			continue;
 		text += 1 + strspn(text + 1, " \t");
-		length = (int)strlen(text);
+		/* A name has no spaces, so what follows it is a comment. An alias may have them. */
+		length = (int)(strcmp(key, "InitiatorName") == 0 ? strcspn(text, " \t")
+								 : strlen(text));
 		while (length > 0 && isspace((unsigned char)text[length - 1]))
 			length--;
 		if (length > 0) {

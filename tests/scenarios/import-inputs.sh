@@ -49,7 +49,7 @@ for spelling in "${spellings[@]}"; do
 done
 spelling=clean
 
-for kind in clean crlf bom tabs no-newline; do
+for kind in clean crlf bom tabs comment no-newline; do
 	echo "InitiatorName = $iqn:77" | spell "$kind" >"$root/etc/iscsi/initiatorname.iscsi"
 	equals "initiatorname.iscsi, $kind: the name is read" "$(settings name)" "name = $iqn:77"
 done

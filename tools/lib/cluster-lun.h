@@ -94,6 +94,7 @@ int lun_reserve(struct lun *lun);
 int lun_remove_key(struct lun *lun, enum scsi_pr_out action, uint64_t key);
 /** Sends LOGICAL UNIT RESET. */
 int lun_reset(struct lun *lun);
+/** Sends SYNCHRONIZE CACHE. */
 int lun_flush(struct lun *lun);
 
 /* ---- what the last read has shown. These do not block. ---- */

@@ -44,7 +44,7 @@ static void open_iscsi_name_is_imported_on_first_start_only(void **state)
 
 	fixture->host_name_file =
 		write_file(fixture, "## do not edit\n#InitiatorName=iqn.2026-01.org.example:old\n"
-				    " InitiatorName = iqn.2026-01.org.example:Host \r\n");
+				    " InitiatorName = iqn.2026-01.org.example:Host # new\r\n");
 	start_first(fixture);
 	assert_string_equal(manager_node_name(fixture->manager), "iqn.2026-01.org.example:Host");
 	write_file(fixture, "InitiatorName=iqn.2026-01.org.example:other\n");
