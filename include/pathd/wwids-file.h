@@ -6,8 +6,6 @@
 
 #define WWIDS_FILE_DIR "/etc/multipath"
 #define WWIDS_FILE_NAME "wwids"
-#define BINDINGS_FILE WWIDS_FILE_DIR "/bindings"
-#define BINDINGS_MARK "# added by pathd" /* ends each line that pathd has added to that file */
 
 /** wwids_text_lists - return whether @text, all or a line of the file or NULL, lists @wwid. */
 static inline bool wwids_text_lists(const char *text, const char *wwid)

@@ -33,6 +33,7 @@
 #include "socket-groups.h"
 #include "realtime.h"
 #include "config/config.h"
+#include "host/bindings.h"
 #include "host/corosync.h"
 #include "host/host-name.h"
 #include "host/machine.h"

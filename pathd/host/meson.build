@@ -6,6 +6,7 @@ host_lib = static_library(
   'host',
   files(
     'adapter-flash.c',
+    'bindings.c',
     'block-stack.c',
     'conflict.c',
     'corosync.c',

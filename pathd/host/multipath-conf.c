@@ -9,8 +9,9 @@
 #include <string.h>
 
 #include "base/cleanup.h"
-#include "pathd/wwids-file.h"
 #include "base/fnv.h"
+
+#include "bindings.h"
 
 #define DEPTH_MAX 2
 #define NAME_SIZE 64 /* longer than the name of any valid section */
@@ -228,19 +229,19 @@ static void hash_entry(void *owner, const struct conf_entry *entry)
 		snprintf(hash->bindings_file, sizeof(hash->bindings_file), "%s", entry->value);
 }
 
-/* pathd's own lines are not settings. */
 static void hash_bindings(struct hash *hash, const char *root)
 {
+	const struct bindings_mark mark = bindings_mark_read(root);
 	cleanup(fclosep) FILE *file = NULL;
-	char path[2 * PATH_MAX], line[600], name[256], wwid[256];
+	char path[2 * PATH_MAX], line[600];
+	struct binding binding;
 
 	snprintf(path, sizeof(path), "%s%s", root, hash->bindings_file);
 	file = fopen(path, "re");
 	while (file && fgets(line, sizeof(line), file))
-		if (sscanf(line, "%255s %255s", name, wwid) == 2 && name[0] != '#' &&
-		    !strstr(line, BINDINGS_MARK)) {
-			hash_text(hash, name);
-			hash_text(hash, wwid);
+		if (binding_parse(line, &mark, &binding) && !binding.is_own) {
+			hash_text(hash, binding.name);
+			hash_text(hash, binding.wwid);
 		}
 }
 

@@ -9,14 +9,14 @@
 #include <unistd.h>
 
 #include "base/cleanup.h"
-#include "pathd/wwids-file.h"
 #include "config/config-objects.h"
+#include "host/bindings.h"
 #include "records.h"
 #include "util/log.h"
 #include "util/memory.h"
 #include "util/pool.h"
 
-struct binding {
+struct addition {
 	struct pool_job job;
 	const char *path;
 	char name[PLANE_NAME_MAX];
@@ -30,52 +30,53 @@ struct binding {
  * a crash cannot damage other lines. A host that has not imported multipath's own lines still needs
  * them when it returns to multipathd. Returns false with errno.
  */
-static bool update_lines(FILE *file, const struct binding *binding)
+static bool update_lines(FILE *file, const struct addition *addition)
 {
+	const struct bindings_mark mark = bindings_mark_read("");
 	cleanup(freep) char *line = NULL;
-	char name[256], wwid[256];
 	bool adds = true, has_newline = true;
 	size_t size = 0;
 
 	for (ssize_t length; (length = getline(&line, &size, file)) > 0;) {
-		const bool is_binding = sscanf(line, "%255s %255s", name, wwid) == 2 &&
-					name[0] != '#';
-		const bool has_name = is_binding && strcmp(name, binding->name) == 0;
-		const bool has_wwid = is_binding && strcmp(wwid, binding->wwid) == 0;
-		const bool is_foreign = !strstr(line, BINDINGS_MARK);
+		struct binding old;
+		const bool is_binding = binding_parse(line, &mark, &old);
+		const bool has_name = is_binding && strcmp(old.name, addition->name) == 0;
+		const bool has_wwid = is_binding && strcmp(old.wwid, addition->wwid) == 0;
+		const bool is_same = has_name && has_wwid;
 
 		has_newline = line[length - 1] == '\n';
 		if (!has_name && !has_wwid)
 			continue;
-		if ((has_name && has_wwid) || (is_foreign && !binding->renamed))
+		/* An own line without this host's mark would be ignored in a copy on another node. */
+		if (old.is_own ? is_same && strstr(line, mark.text) : is_same || !addition->renamed)
 			adds = false;
 		else if (pwrite(fileno(file), "#", 1, ftell(file) - length) != 1)
 			return false;
 	}
 	if (adds && feof(file))
-		fprintf(file, "%s%s %s " BINDINGS_MARK "\n", has_newline ? "" : "\n", binding->name,
-			binding->wwid);
+		fprintf(file, "%s%s %s %s\n", has_newline ? "" : "\n", addition->name,
+			addition->wwid, mark.text);
 	return fflush(file) == 0 && !ferror(file);
 }
 
 /* The file exists only if multipath-tools has run on this host. multipath takes the same lock. */
 static void write_binding(struct pool_job *job)
 {
-	struct binding *binding = container_of(job, struct binding, job);
-	cleanup(fclosep) FILE *file = fopen(binding->path, "r+e");
+	struct addition *addition = container_of(job, struct addition, job);
+	cleanup(fclosep) FILE *file = fopen(addition->path, "r+e");
 
-	if (!file || lockf(fileno(file), F_LOCK, 0) < 0 || !update_lines(file, binding))
-		binding->error = errno;
+	if (!file || lockf(fileno(file), F_LOCK, 0) < 0 || !update_lines(file, addition))
+		addition->error = errno;
 }
 
 static void on_written(struct pool_job *job)
 {
-	cleanup(freep) struct binding *binding = container_of(job, struct binding, job);
+	cleanup(freep) struct addition *addition = container_of(job, struct addition, job);
 
-	if (binding->error != 0 && binding->error != ENOENT)
+	if (addition->error != 0 && addition->error != ENOENT)
 		log_line(LOG_LEVEL_WARNING,
 			 "cannot add map %s to %s: %s; the original multipath may rename the map",
-			 binding->name, binding->path, strerror(binding->error));
+			 addition->name, addition->path, strerror(addition->error));
 }
 
 /* Such a name comes from an alias or a binding. A binding for an alias would outlive the alias. */
@@ -89,20 +90,20 @@ void bindings_file_add(const struct map *map)
 {
 	const struct manager_setup *setup = &map->manager->setup;
 	const struct map_record *record = map->record;
-	struct binding *binding;
+	struct addition *addition;
 	const bool writes_file = setup->bindings_file && setup->plane_ops->host && !setup->early &&
 				 !setup->config->daemon.coexist_with_multipathd;
 
 	if (!writes_file || has_imported_name(record) ||
 	    strcmp(record->stored.name, map_dm_wwid(record)) == 0)
 		return;
-	binding = memory_new(sizeof(*binding));
-	binding->job = (struct pool_job){ .run = write_binding,
+	addition = memory_new(sizeof(*addition));
+	addition->job = (struct pool_job){ .run = write_binding,
 					  .done = on_written,
 					  .queue = POOL_QUEUE_FILES };
-	binding->path = setup->bindings_file;
-	binding->renamed = map->plan.renamed;
-	strcpy(binding->name, record->stored.name);
-	map_shown_wwid(record, binding->wwid);
-	pool_submit(setup->pool, &binding->job);
+	addition->path = setup->bindings_file;
+	addition->renamed = map->plan.renamed;
+	strcpy(addition->name, record->stored.name);
+	map_shown_wwid(record, addition->wwid);
+	pool_submit(setup->pool, &addition->job);
 }

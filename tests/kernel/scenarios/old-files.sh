@@ -116,6 +116,20 @@ printf '%s\n' "mpatha $(lio_wwid a1)" "mpathb $(lio_wwid a3)" >/etc/multipath/bi
 equals "the bindings name the maps" "$(multipathd reconfigure) $(name_of a1) $(name_of a3)" "ok mpatha mpathb"
 printf '%s\n' "mpatha $(lio_wwid a3)" "mpathb $(lio_wwid a1)" >/etc/multipath/bindings
 equals "the bindings of another node swap the names" "$(multipathd reconfigure) $(name_of a1) $(name_of a3)" "ok mpathb mpatha"
+: >/etc/multipath/bindings && multipathd reconfigure >&2
+echo 0123456789abcdef0123456789abcdef >/etc/machine-id
+ctl map rename mpathb mpath7 >&2 && ctl map rename mpatha mpath8 >&2 && nap 2
+check "pathd's own lines do not prevent a rename" eval 'multipathd reconfigure && ctl map rename mpath8 mpath9' && nap 2
+cp /etc/multipath/bindings "$work/bindings"
+echo fedcba9876543210fedcba9876543210 >/etc/machine-id # the same LUNs on a second node
+ctl map rename mpath7 mpath0 >&2 && ctl map rename mpath9 mpath7 >&2 && nap 2
+cp "$work/bindings" /etc/multipath/bindings
+equals "the bindings of a node with pathd apply too" "$(multipathd reconfigure) $(name_of a1) $(name_of a3)" "ok mpath7 mpath9"
+block devices "$(block device 'vendor OTHER' 'product .*' 'user_friendly_names no')" >>$conf
+echo "mpathc $(lio_wwid a1)" >/etc/multipath/bindings
+warns "a binding that may not apply is reported" "mpathc.*set an alias" multipath -r
+block defaults 'user_friendly_names yes' >$conf
+echo "mpatha $(lio_wwid a3)" >/etc/multipath/bindings && multipathd reconfigure >&2
 : >/etc/multipath/bindings
 
 printf '%s\n' '[claim]' 'exclude = "LIO-ORG/*" # the backup array' >"$work/excluding.conf"

@@ -24,7 +24,7 @@ enum plan_outcome {
 /** The subject of a report line. Decisions use ->in_conf and ->section, never the wording. */
 struct plan_item {
 	const char *what;    /* its description in the report */
-	bool in_conf;        /* it is a line of multipath.conf */
+	bool in_conf;        /* it is a line of multipath.conf, or an edited binding */
 	const char *section; /* the [login] or [portal] section that receives it; or NULL */
 	bool is_notable;     /* it is printed even if it is imported or not needed */
 };
