@@ -346,9 +346,12 @@ static const struct event_row rows[] = {
 	{ EVENT_INCIDENT_BEGUN, NULL, NULL, "incident-begun", "b6f1c0d84a7e4d2f9c35e8a1704b6d92",
 	  "Incident @PATHD_OBJECT@ has begun",
 	  "The message gives its cause. `pathctl status` suggests a fix." },
+	{ EVENT_INCIDENT_EXTENDED, NULL, NULL, "incident-extended",
+	  "7c1e94a05b2d4f83b6e08a37d5c29f14", "Incident @PATHD_OBJECT@ has a further problem",
+	  "It has followed an earlier problem of the same volumes within a minute." },
 	{ EVENT_INCIDENT_ENDED, NULL, NULL, "incident-ended", "3d9a57e2c81b4f60a4e7b25c9f08d1a3",
 	  "Incident @PATHD_OBJECT@ has ended",
-	  "Its problem has been absent for a minute. `pathctl history` shows its effect." },
+	  "Its problems have been absent for a minute. `pathctl history` shows its effect." },
 };
 
 const struct event_row *event_row(enum event event, const char *noun, const char *to)

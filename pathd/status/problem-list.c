@@ -116,7 +116,6 @@ void problem_add_session(struct problem_draft *draft, const struct problem_sessi
 	all->ids[session->id / 64] |= 1ULL << session->id % 64;
 	all->count++;
 	all->down += session->down;
-	all->without_error += session->without_error;
 	all->in_transition += session->in_transition;
 	sessions->target = sessions->target ?: session->target;
 	if (sessions->portal_count < ARRAY_SIZE(sessions->portals) &&
@@ -135,9 +134,7 @@ void problem_add_map(struct problem_draft *draft, const struct problem_effect *e
 		return;
 	maps->alike = all->count == 0 || (maps->alike && effect->paths == maps->worst.paths &&
 					  effect->usable_paths == maps->worst.usable_paths);
-	if (all->count == 0)
-		draft->problem->stalled_session = effect->stalled_session;
-	else if (strcmp(maps->worst.interface ?: "", interface ?: "") != 0)
+	if (all->count > 0 && strcmp(maps->worst.interface ?: "", interface ?: "") != 0)
 		interface = NULL;
 	if (all->count == 0 || effect->io > maps->worst.io ||
 	    (effect->io == maps->worst.io && effect->usable_paths < maps->worst.usable_paths))

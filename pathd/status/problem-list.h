@@ -41,10 +41,9 @@ struct problem_effect {
 	const char *map;
 	size_t usable_paths, paths;
 	enum problem_io io;
-	char io_text[200];        /* "": the reason already states it */
-	const char *interface;    /* of all usable paths; NULL: they have no common one */
-	bool may_fail_queue;      /* I/O is queued without a limit, and a command may fail it */
-	uint32_t stalled_session; /* for a stall; 0: unknown */
+	char io_text[200];     /* "": the reason already states it */
+	const char *interface; /* of all usable paths; NULL: they have no common one */
+	bool may_fail_queue;   /* I/O is queued without a limit, and a command may fail it */
 };
 
 /** The effect of a problem on a plain disk. */
@@ -59,7 +58,7 @@ struct problem_session {
 	uint32_t id;
 	const char *target;
 	const char *portal;
-	bool down, without_error, in_transition; /* see struct problem_sessions */
+	bool down, in_transition; /* see struct problem_sessions */
 };
 
 void problem_list_init(struct problem_list *list);

@@ -28,23 +28,20 @@ struct problem *problem_new(enum problem_kind kind)
 	struct problem *problem = memory_new(sizeof(*problem));
 
 	list_init(&problem->node);
-	problem->references = 1;
 	problem->kind = kind;
 	return problem;
 }
 
-struct problem *problem_get(struct problem *problem)
+static void volumes_clear(struct problem_volumes *volumes)
 {
-	problem->references++;
-	return problem;
+	for (size_t i = 0; i < problem_volumes_named(volumes); i++)
+		free(volumes->names[i]);
 }
 
-void problem_put(struct problem *problem)
+void problem_free(struct problem *problem)
 {
-	if (--problem->references > 0)
-		return;
-	problem_volumes_clear(&problem->maps);
-	problem_volumes_clear(&problem->disks);
+	volumes_clear(&problem->maps);
+	volumes_clear(&problem->disks);
 	free(problem->what);
 	free(problem->reason);
 	free(problem->impact);
@@ -57,7 +54,7 @@ void problems_clear(struct list *problems)
 	struct problem *problem;
 
 	while ((problem = list_pop(problems, struct problem, node)))
-		problem_put(problem);
+		problem_free(problem);
 }
 
 bool problem_volumes_has(const struct problem_volumes *volumes, const char *name)
@@ -73,11 +70,4 @@ void problem_volumes_add(struct problem_volumes *volumes, const char *name)
 	if (volumes->count < PROBLEM_NAMES_MAX)
 		volumes->names[volumes->count] = text_copy(name);
 	volumes->count++;
-}
-
-void problem_volumes_clear(struct problem_volumes *volumes)
-{
-	for (size_t i = 0; i < problem_volumes_named(volumes); i++)
-		free(volumes->names[i]);
-	*volumes = (struct problem_volumes){ 0 };
 }

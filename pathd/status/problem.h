@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * A problem is one cause, at the narrowest object that explains it. See Problem in org.pathd.varlink.
- * It has no pointer to the manager's objects, so the history can keep it after they are gone.
  */
 #pragma once
 
@@ -43,7 +42,6 @@ struct problem_sessions {
 	uint64_t ids[PLANE_SESSIONS_MAX / 64]; /* bitmap */
 	size_t count;
 	size_t down;          /* not logged in, or the kernel reports that the port has failed */
-	size_t without_error; /* iSCSI sessions whose last login has not failed */
 	size_t in_transition; /* in their first login attempt or probe, or logging out */
 };
 
@@ -53,8 +51,7 @@ struct problem_volumes {
 };
 
 struct problem {
-	struct list node; /* a list owns one reference */
-	unsigned int references;
+	struct list node;
 	enum problem_kind kind;
 	char object[ISCSI_NAME_SIZE];  /* "": several maps, paths or disks */
 	const struct cause_row *cause; /* may be NULL */
@@ -65,7 +62,6 @@ struct problem {
 	bool manual;       /* it remains until an administrator runs a command */
 	struct problem_sessions sessions;
 	struct problem_volumes maps, disks;
-	uint32_t stalled_session; /* has the stalled requests of the first map; 0: none or unknown */
 	char *what, *reason, *impact, *hint; /* for display; allocated, and "" if there is none */
 };
 
@@ -85,22 +81,13 @@ static inline bool problem_stops_io(const struct problem *problem)
 	return problem->io >= PROBLEM_IO_STALLED;
 }
 
-/** Returns whether the sessions of @problem get no response at all. */
-static inline bool problem_is_silence(const struct problem *problem)
-{
-	return problem->cause && problem->cause->code == ETIMEDOUT;
-}
-
-/** Returns a problem with one reference. The caller must set its four texts. */
+/** The caller must set the four texts of the new problem. */
 struct problem *problem_new(enum problem_kind kind);
-/** Adds a reference, and returns @problem. A problem with several references must not change. */
-struct problem *problem_get(struct problem *problem);
-void problem_put(struct problem *problem);
-/** Releases all problems of the list, which is then empty. */
+void problem_free(struct problem *problem);
+/** Frees all problems of the list, which is then empty. */
 void problems_clear(struct list *problems);
 
 /** Returns whether @name is one of the listed volumes. */
 bool problem_volumes_has(const struct problem_volumes *volumes, const char *name);
 /** Counts a volume, and lists a copy of its @name unless the list is full. */
 void problem_volumes_add(struct problem_volumes *volumes, const char *name);
-void problem_volumes_clear(struct problem_volumes *volumes);

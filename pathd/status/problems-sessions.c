@@ -44,7 +44,6 @@ struct problem_session problem_session_of(struct nexus *nexus)
 		.target = target,
 		.portal = *nexus->portal ? nexus->portal : target,
 		.down = nexus->number == 0 || nexus_port_has_failed(nexus),
-		.without_error = session && session->retry.fault.code == 0,
 		.in_transition = is_first_attempt || (session && !nexus->wanted),
 	};
 }

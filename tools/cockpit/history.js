@@ -22,7 +22,8 @@ const eventTable = (events, empty) =>
 	h("div.events", table(["Time", "Level", "Object", "New state", "Event"], events.slice(0, EVENTS_SHOWN).map(eventRow), empty));
 
 // Events do not name their incident, so those of overlapping incidents are listed under each.
-const belongsTo = (event, incident) => event.noun === "incident" ? event.object === String(incident.id)
+const belongsTo = (event, incident) => event.noun === "incident"
+	? [incident, ...incident.problems ?? []].some(problem => event.object === String(problem.id))
 	: event.time_us >= incident.start_us - MARGIN_US && event.time_us <= (incident.end_us ?? Infinity) + MARGIN_US;
 
 // The same text as in `pathctl history`.
@@ -40,18 +41,27 @@ function effectOf({ volumes, volume_count, paths, paths_usable, longest_wait_ms,
 	].filter(Boolean).join("; ");
 }
 
+const periodOf = ({ start_us, end_us, end_unknown }) =>
+	end_us ? `for ${end_unknown ? "at least " : ""}${formatDuration(end_us - start_us)}` : "ongoing";
+
+// The reason of a flapping link has its own count.
+const timesOf = ({ occurrences, cause }) => occurrences > 1 && cause !== "carrier-flapping" && ` (${occurrences} times)`;
+
+const problemItem = problem => h("li", h("span.muted", `${formatTime(problem.start_us)}, ${periodOf(problem)}: `),
+	`${problem.what}: `, prose(problem.reason), timesOf(problem));
+
 function incidentItem(incident, allEvents) {
-	const { id, start_us, end_us, end_unknown, occurrences, what, reason, cause, io, errors } = incident;
+	const { id, start_us, end_us, what, reason, io, errors } = incident;
 	const level = ["stalled", "fails"].includes(io) || errors > 0 ? "danger" : "warning";
 	const events = allEvents.filter(event => belongsTo(event, incident));
+	const problems = (incident.problems ?? []).filter(problem => !problem.transient);
 
 	return h("li", { key: `${id}`, "data-incident": end_us ? "ended" : "open" },
-		h("div.when", h("div", formatTime(start_us)),
-			end_us ? h("div.muted", `for ${end_unknown ? "at least " : ""}${formatDuration(end_us - start_us)}`) : h("strong", "ongoing")),
-		h("div.what", badge(level, h("strong", `${what}: `, prose(reason)),
-			occurrences > 1 && cause !== "carrier-flapping" && ` (${occurrences} times)`),
-		incident.volume_count > 0 && h("p", effectOf(incident)),
-		events.length > 0 && h("details", h("summary", count(events.length, "event")), eventTable(events))));
+		h("div.when", h("div", formatTime(start_us)), h(end_us ? "div.muted" : "strong", periodOf(incident))),
+		h("div.what", badge(level, h("strong", `${what}: `, prose(reason)), timesOf(incident)),
+			problems.length > 1 && h("ul", problems.map(problemItem)),
+			incident.volume_count > 0 && h("p", effectOf(incident)),
+			events.length > 0 && h("details", h("summary", count(events.length, "event")), eventTable(events))));
 }
 
 export const history = {

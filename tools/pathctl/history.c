@@ -34,20 +34,50 @@ static void print_time(FILE *out, const struct tm *time, const struct tm *known,
 	fputs(text, out);
 }
 
-static void print_period(const struct screen *screen, struct json_object *incident)
+/* @problem is an Incident or an IncidentProblem. */
+static void print_problem(const struct screen *screen, struct json_object *problem)
 {
 	const struct tm now = local_time((int64_t)screen->now_us);
-	const struct tm start = local_time(number_of(incident, "start_us"));
-	const struct tm end = local_time(number_of(incident, "end_us"));
+	const struct tm start = local_time(number_of(problem, "start_us"));
+	const struct tm end = local_time(number_of(problem, "end_us"));
 
 	print_time(screen->out, &start, &now, true);
 	fputc('-', screen->out);
-	if (has(incident, "end_us"))
+	if (has(problem, "end_us"))
 		print_time(screen->out, &end, &start, false);
 	else
 		fputs("now", screen->out);
-	if (flag_of(incident, "end_unknown"))
-		fputs(" or later", screen->out);
+	fputs(flag_of(problem, "end_unknown") ? " or later  " : "  ", screen->out);
+	print_safe(screen->out, text_of(problem, "what"), screen->utf8);
+	fputs(": ", screen->out);
+	print_safe(screen->out, text_of(problem, "reason"), screen->utf8);
+	/* The reason of a flapping link has its own count. */
+	if (number_of(problem, "occurrences") > 1 &&
+	    strcmp(text_of(problem, "cause"), "carrier-flapping") != 0)
+		fprintf(screen->out, " (%lld times)", (long long)number_of(problem, "occurrences"));
+	fputc('\n', screen->out);
+}
+
+/* If there are several lines, each has its own period, and the first one is the heading. */
+static void print_problems(const struct screen *screen, struct json_object *incident)
+{
+	size_t lines = 0, printed = 0;
+
+	for (size_t i = 0; i < length_of(incident, "problems"); i++)
+		lines += !flag_of(element_of(incident, "problems", i), "transient");
+	if (lines <= 1) {
+		print_problem(screen, incident);
+		return;
+	}
+	for (size_t i = 0; i < length_of(incident, "problems"); i++) {
+		struct json_object *problem = element_of(incident, "problems", i);
+
+		if (flag_of(problem, "transient"))
+			continue;
+		if (printed++ > 0)
+			fputs("  ", screen->out);
+		print_problem(screen, problem);
+	}
 }
 
 static void print_volumes(const struct screen *screen, struct json_object *incident)
@@ -94,17 +124,7 @@ static void print_io(const struct screen *screen, struct json_object *incident)
 
 static void print_incident(const struct screen *screen, struct json_object *incident)
 {
-	print_period(screen, incident);
-	fputs("  ", screen->out);
-	print_safe(screen->out, text_of(incident, "what"), screen->utf8);
-	fputs(": ", screen->out);
-	print_safe(screen->out, text_of(incident, "reason"), screen->utf8);
-	/* The reason of a flapping link has its own count. */
-	if (number_of(incident, "occurrences") > 1 &&
-	    strcmp(text_of(incident, "cause"), "carrier-flapping") != 0)
-		fprintf(screen->out, " (%lld times)",
-			(long long)number_of(incident, "occurrences"));
-	fputc('\n', screen->out);
+	print_problems(screen, incident);
 	if (number_of(incident, "volume_count") == 0)
 		return;
 	fputs("  ", screen->out);
@@ -148,8 +168,8 @@ static const struct option_spec options[] = {
 
 static const struct verb verbs[] = {
 	{ "", "[VOLUME]", 0, 1, "List past and current problems and their effect",
-	  "Each incident is one problem of `pathctl status`, from its start to its end. The "
-	  "history survives a reboot.",
+	  "An incident is a problem of `pathctl status`, with the problems of the same volumes that "
+	  "followed within a minute. The history survives a reboot.",
 	  options, run },
 	{ 0 },
 };

@@ -17,7 +17,7 @@
 
 struct gap {
 	struct manager *manager;
-	struct incident_record *record;
+	struct json_object *record;
 };
 
 /* A session that this daemon has only just created was no path during the gap. */
@@ -74,8 +74,8 @@ static void add_map_if_affected(void *owner, const char *name, const char *wwid)
 		}
 	if (down == 0)
 		return;
-	incident_record_add_volume(gap->record, stored->stored.name, 0, gap->manager);
-	incident_record_note_paths(gap->record->json, paths, paths - down);
+	record_add_volume(gap->record, stored->stored.name, stored->stored.wwid);
+	record_note_paths(gap->record, paths, paths - down);
 }
 
 static void add_disk(void *owner, const struct path *path)
@@ -83,8 +83,8 @@ static void add_disk(void *owner, const struct path *path)
 	const struct gap *gap = owner;
 	char name[32];
 
-	incident_record_add_volume(gap->record, path_device(path, name), 0, gap->manager);
-	incident_record_note_paths(gap->record->json, 1, 0);
+	record_add_volume(gap->record, path_device(path, name), path->dsm.lun.identity.wwid);
+	record_note_paths(gap->record, 1, 0);
 }
 
 static void add_volumes(struct gap *gap)
@@ -99,10 +99,10 @@ static void add_volumes(struct gap *gap)
 			plain_disks_visit_unprobed(nexus, &uses, add_disk, gap);
 }
 
-static struct incident_record *record_gap(struct manager *manager)
+static struct json_object *record_gap(struct manager *manager)
 {
 	const struct plane_host_ops *host = manager->setup.plane_ops->host;
-	struct gap gap = { manager, incident_record_new(NULL) };
+	struct gap gap = { manager, record_json_new() };
 	char reason[REASON_SIZE] = "stopped unexpectedly, and ";
 	const struct problem diagnosis = {
 		.kind = PROBLEM_NODE,
@@ -118,12 +118,11 @@ static struct incident_record *record_gap(struct manager *manager)
 		    : "its exports were unavailable until its restart");
 	if (host && append_sessions(reason, manager) > 0)
 		add_volumes(&gap);
-	incident_record_add_past(gap.record, &diagnosis,
-				 run_state_previous_us(manager->setup.run_state));
+	record_add_past(gap.record, &diagnosis, run_state_previous_us(manager->setup.run_state));
 	return gap.record;
 }
 
-struct incident_record *gap_on_start(struct manager *manager)
+struct json_object *gap_on_start(struct manager *manager)
 {
 	if (run_state_get(manager->setup.run_state, run_key("running")))
 		return record_gap(manager);

@@ -5,13 +5,13 @@
  */
 #pragma once
 
-#include "incident-record.h"
+#include "record.h"
 
 /**
  * Notes that this daemon is running. Call after the sessions were adopted. Returns the record of the
- * gap, which the caller frees, or NULL if there is none.
+ * gap, which the caller owns, or NULL if there is none.
  */
-struct incident_record *gap_on_start(struct manager *manager);
+struct json_object *gap_on_start(struct manager *manager);
 
 /** Notes that this daemon stops cleanly. */
 void gap_on_stop(struct manager *manager);

@@ -68,11 +68,11 @@ static void on_appended(struct pool_job *job)
 			 append->path, strerror(-append->code));
 }
 
-void history_file_append(struct pool *pool, const char *path, struct json_object *incident,
+void history_file_append(struct pool *pool, const char *path, struct json_object *record,
 			 uint64_t now_ms)
 {
 	const uint64_t started_ms = pool_queue_started_ms(pool, POOL_QUEUE_HISTORY);
-	const char *text = json_object_to_json_string_ext(incident, JSON_C_TO_STRING_PLAIN);
+	const char *text = json_object_to_json_string_ext(record, JSON_C_TO_STRING_PLAIN);
 	struct append *append;
 
 	if (!text || (started_ms != 0 && now_ms > started_ms + HUNG_MS))
@@ -87,7 +87,7 @@ void history_file_append(struct pool *pool, const char *path, struct json_object
 	pool_submit(pool, &append->job);
 }
 
-static bool read_lines(const char *path, struct json_object *incidents)
+static bool read_lines(const char *path, struct json_object *records)
 {
 	cleanup(fclosep) FILE *file = SHORTAGE_RETRY(NULL, fopen(path, "re"));
 	cleanup(freep) char *line = NULL;
@@ -96,24 +96,23 @@ static bool read_lines(const char *path, struct json_object *incidents)
 	if (!file)
 		return errno == ENOENT;
 	while (getline(&line, &size, file) > 0) {
-		struct json_object *incident = json_tokener_parse(line);
-		struct json_object *id = json_object_object_get(incident, "id");
+		struct json_object *record = json_tokener_parse(line);
+		struct json_object *id = json_object_object_get(record, "id");
 
 		if (json_object_is_type(id, json_type_int))
-			json_object_object_add(incidents, json_object_get_string(id), incident);
+			json_object_object_add(records, json_object_get_string(id), record);
 		else
-			json_object_put(incident);
+			json_object_put(record);
 	}
 	return true;
 }
 
 struct json_object *history_file_read(const char *path)
 {
-	struct json_object *incidents = json_object_new_object();
+	struct json_object *records = json_object_new_object();
 
-	if (read_lines(old_path(path, (char[PATH_MAX]){ 0 }), incidents) &&
-	    read_lines(path, incidents))
-		return incidents;
-	json_object_put(incidents);
+	if (read_lines(old_path(path, (char[PATH_MAX]){ 0 }), records) && read_lines(path, records))
+		return records;
+	json_object_put(records);
 	return NULL;
 }

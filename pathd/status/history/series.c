@@ -18,15 +18,14 @@
 
 void series_clear(struct series *series)
 {
-	if (series->record)
-		incident_record_free(series->record);
+	json_object_put(series->record);
 	*series = (struct series){ 0 };
 }
 
-static struct incident_record *record_of(struct series *series)
+static void add_volume(struct series *series, const char *name, struct manager *manager)
 {
-	series->record = series->record ?: incident_record_new(NULL);
-	return series->record;
+	series->record = series->record ?: record_json_new();
+	record_add_volume(series->record, name, volume_wwid(manager, name));
 }
 
 /* Counts one repetition, which has begun @lasted_ms ago, and returns their number. */
@@ -34,8 +33,8 @@ static uint64_t repeat(struct series *series, const struct problem *diagnosis, u
 		       struct manager *manager)
 {
 	series->last_ms = manager_now_ms(manager);
-	incident_record_add_past(series->record, diagnosis, wall_clock_us() - lasted_ms * 1000ULL);
-	return get_number(series->record->json, "occurrences");
+	record_add_past(series->record, diagnosis, wall_clock_us() - lasted_ms * 1000ULL);
+	return get_number(series->record, "occurrences");
 }
 
 /* ---- stalls ---- */
@@ -67,7 +66,7 @@ void series_on_io_report(struct all_series *all, const char *volume, uint64_t io
 
 static void repeat_stall(struct series *series, uint32_t wait_ms, struct manager *manager)
 {
-	struct json_object *json = series->record->json;
+	struct json_object *json = series->record;
 	const bool one_volume = get_number(json, "volume_count") == 1;
 	char what[ISCSI_NAME_SIZE + 8] = "several volumes";
 	struct problem diagnosis = {
@@ -93,16 +92,18 @@ static void repeat_stall(struct series *series, uint32_t wait_ms, struct manager
 	series->is_due |= repeat(series, &diagnosis, wait_ms, manager) >= STALLS_MIN;
 }
 
-static bool counts(const struct followed_stall *stall, const struct incidents *incidents)
+static bool counts(const struct followed_stall *stall, const struct list *records)
 {
-	const struct incident_effect effect = { INCIDENT_WAITS, stall->wait_ms };
+	const struct record *record;
 
-	return stall->wait_ms >= (stall->is_overload ? STALL_ALONE_MS : STALL_COUNTED_MS) &&
-	       volume_blame(incidents, stall->volume, effect) == BLAME_NONE;
+	list_for_each(record, records, node)
+		if (record_includes_wait(record, stall->volume, stall->wait_ms))
+			return false;
+	return stall->wait_ms >= (stall->is_overload ? STALL_ALONE_MS : STALL_COUNTED_MS);
 }
 
 /* A pause of the array stalls many volumes, but is one repetition. */
-static void count_stalls(struct all_series *all, const struct incidents *incidents,
+static void count_stalls(struct all_series *all, const struct list *records,
 			 struct manager *manager)
 {
 	struct series *series = &all->of[SERIES_STALLS];
@@ -115,9 +116,9 @@ static void count_stalls(struct all_series *all, const struct incidents *inciden
 
 		if (exists && stall->wait_ms == 0) {
 			all->stalls[kept++] = *stall;
-		} else if (exists && counts(stall, incidents)) {
-			incident_record_add_volume(record_of(series), stall->volume, stall->wait_ms,
-						   manager);
+		} else if (exists && counts(stall, records)) {
+			add_volume(series, stall->volume, manager);
+			record_note_wait(series->record, stall->wait_ms, stall->volume);
 			longest_ms = MAX_OF(longest_ms, stall->wait_ms);
 		}
 	}
@@ -129,18 +130,14 @@ static void count_stalls(struct all_series *all, const struct incidents *inciden
 
 /* ---- connection losses ---- */
 
-static bool has_incident(const struct incidents *incidents, const struct nexus *nexus)
+static bool has_record(const struct list *records, const struct nexus *nexus)
 {
-	const struct incident *incident;
-	const struct problem *problem;
+	const struct record *record;
 
-	list_for_each(incident, &incidents->all, node) {
-		if (problem_sessions_has(&incident->diagnosis->sessions, nexus->id))
+	list_for_each(record, records, node)
+		if (record->state != RECORD_CLOSED &&
+		    problem_sessions_has(&record->sessions, nexus->id))
 			return true;
-		list_for_each(problem, &incident->problems, node)
-			if (problem_sessions_has(&problem->sessions, nexus->id))
-				return true;
-	}
 	return false;
 }
 
@@ -148,7 +145,7 @@ static bool has_incident(const struct incidents *incidents, const struct nexus *
 static void repeat_loss(struct series *series, const char *portal, struct manager *manager)
 {
 	static const struct fault fault = { .code = -ENOTCONN, .cause = CAUSE_CONNECTION_FLAPPING };
-	const char *before = series->last_ms ? get_text(series->record->json, "object") : portal;
+	const char *before = series->last_ms ? get_text(series->record, "object") : portal;
 	char what[ISCSI_NAME_SIZE + 8] = "several portals";
 	struct problem diagnosis = {
 		.kind = PROBLEM_PORTAL,
@@ -168,24 +165,23 @@ static void repeat_loss(struct series *series, const char *portal, struct manage
 	repeat(series, &diagnosis, 0, manager);
 }
 
-static void add_volumes(struct incident_record *record, const struct nexus *nexus)
+static void add_volumes(struct series *series, const struct nexus *nexus)
 {
 	const struct path *path;
 	char disk[32];
 
+	series->record = series->record ?: record_json_new();
 	list_for_each(path, &nexus->paths, node)
 		if (path->map)
-			incident_record_add_volume(record, path->map->record->stored.name, 0,
-						   nexus->manager);
+			add_volume(series, path->map->record->stored.name, nexus->manager);
 		else if (path_is_plain_disk(path))
-			incident_record_add_volume(record, path_device(path, disk), 0,
-						   nexus->manager);
+			add_volume(series, path_device(path, disk), nexus->manager);
 }
 
 /* The losses of several sessions add up before any one of these sessions is flapping. */
 static bool may_become_flapping(const struct series *series, struct manager *manager)
 {
-	const uint64_t start_us = get_number(series->record->json, "start_us");
+	const uint64_t start_us = get_number(series->record, "start_us");
 	const struct session *session;
 
 	list_for_each(session, &manager->sessions->all, node) {
@@ -198,7 +194,7 @@ static bool may_become_flapping(const struct series *series, struct manager *man
 	return false;
 }
 
-static void count_losses(struct all_series *all, const struct incidents *incidents,
+static void count_losses(struct all_series *all, const struct list *records,
 			 struct manager *manager)
 {
 	struct series *series = &all->of[SERIES_LOSSES];
@@ -213,9 +209,9 @@ static void count_losses(struct all_series *all, const struct incidents *inciden
 		if (losses->last_ms <= all->sampled_ms)
 			continue;
 		flaps |= losses->count >= LOSSES_MIN;
-		if (has_incident(incidents, nexus))
+		if (has_record(records, nexus))
 			continue;
-		add_volumes(record_of(series), nexus);
+		add_volumes(series, nexus);
 		portal = !portal || strcmp(portal, nexus->portal) == 0 ? nexus->portal : "";
 	}
 	/* The incident of a flapping connection includes its first losses. */
@@ -223,14 +219,13 @@ static void count_losses(struct all_series *all, const struct incidents *inciden
 		series_clear(series);
 	else if (portal)
 		repeat_loss(series, portal, manager);
-	if (series->record && get_number(series->record->json, "occurrences") >= LOSSES_MIN)
+	if (series->record && get_number(series->record, "occurrences") >= LOSSES_MIN)
 		series->is_due |= !may_become_flapping(series, manager);
 }
 
-void series_update(struct all_series *all, const struct incidents *incidents,
-		   struct manager *manager)
+void series_update(struct all_series *all, const struct list *records, struct manager *manager)
 {
-	count_stalls(all, incidents, manager);
-	count_losses(all, incidents, manager);
+	count_stalls(all, records, manager);
+	count_losses(all, records, manager);
 	all->sampled_ms = manager_now_ms(manager);
 }

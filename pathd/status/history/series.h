@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Adds up the stalls and the connection losses that belong to no incident, usually because they
+ * Adds up the stalls and the connection losses that belong to no record, usually because they
  * were too brief. Each kind forms one series, which becomes an incident when it is long enough.
- * A series is never a problem, so it takes no part in the rules of incidents.c.
  */
 #pragma once
 
-#include "incident-record.h"
 #include "pathd/plane.h"
+#include "record.h"
 
 #define SERIES_GAP_MS 600000  /* our limit: a series ends after this time without a repetition */
 #define SERIES_VOLUMES_MAX 32 /* our limit for the simultaneous stalls that are followed */
@@ -15,10 +14,10 @@
 enum series_kind { SERIES_STALLS, SERIES_LOSSES, SERIES_KINDS };
 
 struct series {
-	struct incident_record *record; /* NULL: there is no series, and all members are 0 */
-	uint64_t last_ms;               /* of the last repetition */
-	uint64_t stored_count;          /* for the owner */
-	bool is_due;                    /* it is long enough for an incident */
+	struct json_object *record; /* NULL: there is no series, and all members are 0 */
+	uint64_t last_ms;           /* of the last repetition */
+	uint64_t stored_count;      /* for the owner */
+	bool is_due;                /* it is long enough for an incident */
 };
 
 struct followed_stall {
@@ -42,8 +41,7 @@ struct all_series {
 void series_on_io_report(struct all_series *all, const char *volume, uint64_t ios,
 			 const struct plane_io_report *report);
 
-/** Counts what has happened since the last call, unless one of the updated @incidents has it. */
-void series_update(struct all_series *all, const struct incidents *incidents,
-		   struct manager *manager);
+/** Counts what has happened since the last call, unless one of the updated @records has it. */
+void series_update(struct all_series *all, const struct list *records, struct manager *manager);
 
 void series_clear(struct series *series);

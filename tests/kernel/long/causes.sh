@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: LGPL-2.1-or-later
-# Each fault gives exactly one problem, at the narrowest object, for as long as it lasts, and one incident.
+# Each fault gives exactly one problem, at the narrowest object, for as long as it lasts, and one incident that names it.
 # The host has default settings, two interfaces and 12 LUNs. Each of two controllers has a portal on each interface.
 # Usage: causes.sh kernel|engine [--deep|--plain|--cable] [FAULT…]; see ../variants.sh
 kernel_virtual_time=yes
@@ -142,8 +142,9 @@ problems() {
 		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code) \(.io) \(.map_count + .disk_count)" +
 		if .manual then " manual" else "" end] | sort | join(", ")'
 }
-incidents_since() { # MICROSECONDS
-	ctl history --json | jq -r --argjson since "$1" '[.incidents[] | select(.start_us >= $since) | '"$not_cable"' |
+incidents_since() { # MICROSECONDS: prints the lines of each incident
+	ctl history --json | jq -r --argjson since "$1" '.incidents[] | select(.start_us >= $since) | '"$not_cable"' |
+		[(.problems // [.])[] | select(.transient | not) |
 		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code)" +
 		if .end_us then "" else " open" end] | sort | join(", ")'
 }
@@ -162,7 +163,9 @@ remain() { # EXPECTED: for longer than two login timeouts
 		are_problems "$1" || return
 	done
 }
-row() { # FAULT EXPECTED: the kind, object, cause, effect on I/O and number of volumes of each problem
+# EXPECTED has the kind, object, cause, effect on I/O and number of volumes of each problem.
+# EARLIER is a problem that the status may show before it has the cause, and so is a further line of the incident.
+row() { # FAULT EXPECTED [EARLIER]
 	local began_us=${EPOCHREALTIME/./}
 	select_row "$1" || return 0
 	! is_variant deep || start_deep_queue "$1" "$(device_of 11)" mixed
@@ -175,8 +178,8 @@ row() { # FAULT EXPECTED: the kind, object, cause, effect on I/O and number of v
 	end_deep_queue "$1" "$([[ $2 != *" fails "* ]] || echo may-fail)"
 	nap 95 # the incidents are closed, so the next fault does not continue them
 	ctl history --since 10min >&2
-	equals "$1: each problem was one incident, which is no longer open" "$(incidents_since "$began_us")" \
-		"$(sed -E 's/ [a-z]+ [0-9]+( manual)?(,|$)/\2/g' <<<"$2")"
+	equals "$1: the history has one incident with these problems, which is no longer open" \
+		"$(incidents_since "$began_us" | sed -E "${3:+s/(, $3|$3, )//g}")" "$(sed -E 's/ [a-z]+ [0-9]+( manual)?(,|$)/\2/g' <<<"$2")"
 	check_cable "$1" || { plug_cable; nap 140; pull_cable; } # the next row gets a new incident
 }
 log_in_to_all() {

@@ -3,12 +3,13 @@
 # An abort or a reset hangs LIO while any write waits for its data. Node b sends large writes over a slow link, and crashes
 # between 2 s before its fence and 4 s after that has started. The fencing node a (kernel data plane) and node c
 # (engine) have verified I/O with large writes too, none of which may fail.
-# Usage: fence-under-load.sh [ROUNDS]
+# With tgt as the target, each fence is repeated, which resets the LUN under the writes of the survivors.
+# Usage: fence-under-load.sh [ROUNDS [lio|tgt]]
 kernel_virtual_time=yes
 export PATHD_KERNEL_SECONDS=${PATHD_KERNEL_SECONDS:-900} PATHD_VIRTUAL_SECONDS=${PATHD_VIRTUAL_SECONDS:-3600}
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
-rounds=${1:-40} node_list=1=a,2=b,3=c traffic_iops=4
+rounds=${1:-40} target_kind=${2:-lio} node_list=1=a,2=b,3=c traffic_iops=4
 
 start_writer() { # NODE OFFSET FIO-OPTION…: sets $spawned
 	local target=(--ioengine=nbd "--uri=nbd+unix:///?socket=$work/$1/run/nbd/mpath0.sock")
@@ -36,6 +37,7 @@ round() { # MILLISECONDS
 	check "$1 ms: node b sends its writes" wait_until 3 eval '[ "$(sent_bytes)" -gt $((before + 300000)) ]' || return
 	check "$1 ms: the fence succeeds" fence_crashing_node "$1" || return
 	wait "$pid_b" "$writer" 2>/dev/null
+	[ "$target_kind" = lio ] || check "$1 ms: a second fence succeeds" agent off b || return
 	check "$1 ms: the I/O of node a continues" io_completes || return
 	check "$1 ms: the large writes of both survivors continue" eval 'kill -0 $large_a && kill -0 $large_c' || return
 	check "$1 ms: node c writes" qemu-io -f raw -c "write 24M 4k" "nbd+unix:///?socket=$work/c/run/nbd/mpath0.sock" || return
@@ -49,16 +51,23 @@ load_modules sch_netem
 tc qdisc add dev i3 root netem rate 6mbit
 for k in 1 2 4; do tc qdisc add dev i$k root netem rate 8mbit; done
 start_udev
-lio_disk one 64
-lio_target "$iqn" 4 one
+if [ "$target_kind" = lio ]; then
+	lio_disk one 64
+	lio_target "$iqn" 4 one
+else
+	truncate -s 64M /tmp/one.img
+	start_tgtd && tgt_target 1 "$iqn" && tgt_lun 1 1 /tmp/one.img one && tgt_open 1 || exit
+fi
 start_a
 start_node b 2
 start_node c 3
 for login in "a 1" "a 2" "b 3" "c 4"; do
 	at "${login% *}" ctl login "$iqn" --no-discovery --persistent --portal "10.0.${login#* }.2" >&2
 done
-join_disk one a b c
-check "node a has both paths" wait_until 6 find_map_of one 2 || exit
+check "node a has both paths" wait_map 2 6 || exit
+shared=$(map_field "$map" wwid)
+for node in a b c; do check "node $node joins" at $node wait_until 6 pr join "$shared" || exit; done
+check "both paths have the key" wait_map 2 6 || exit
 check "background I/O starts" start_traffic 3600
 start_writer a 48M --verify=crc32c --verify_backlog=4 --verify_fatal=1
 large_a=$spawned

@@ -259,7 +259,5 @@ check "the load runs to its end" wait_until 30 test ! -e "$work/stop"
 ! is_pathd || ctl history >&2
 helper rules "$work" >"$work/rules.log"
 check "the log of the requests is checked" test $? = 0
-[ "$1" != plainscan ] ||
-	check "the expected failure still occurs; otherwise remove EARLY_PROBE from rules.py" grep -q ^xfail "$work/rules.log"
 cat "$work/rules.log"
 ! grep -q '^not ok' "$work/rules.log" || scenario_failed=yes

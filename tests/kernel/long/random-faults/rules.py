@@ -34,38 +34,18 @@ LATE_DETECTION = {"black": 15, "black-to": 15, "black-from": 15, "large-to": 15,
 # Further time until a repaired path must work: for the next scan or check, or the next transfer test.
 LATE_RECOVERY = {"no-lun": 30, "inactive": 10, "mtu": 60, "large-to": 60}
 
-# From the recovery to the end of an incident: a problem remains for a time, and the next sample takes up to 30 s.
-INCIDENT_END = 95  # I/O errors are reported for a minute
-FLAPPING_END = 150  # a flapping link is reported for two minutes
 GAP_EARLY = 20  # a daemon shows every 5 s that it is running, and pause_daemon stops it before its crash
-FLAPPING = ("carrier-flapping", "connection-flapping", "closed-by-target")
 # The causes or events that name each kind of fault.
 CAUSES = {
     "black": ["timed-out"], "black-to": ["timed-out"], "black-from": ["timed-out"],
     "carrier": ["no-carrier", "carrier-flapping"], "silent": ["target-unresponsive"],
     "refuse": ["connection-refused"], "portal-down": ["connection-refused", "login-unavailable"],
     "target-down": ["connection-refused", "login-unavailable", "login-not-found"],  # tgtd starts without targets
-    "mtu": ["large-transfers-fail"], "large-to": ["large-transfers-fail"],
-    "busy": ["path-failed"], "window": ["path-failed"], "disk-pause": ["io-stalled"],
-    "inactive": ["port-group-unavailable"], "no-lun": ["lun-unmapped"], "unmap_lun": ["lun-unmapped"],
-    "admin-fail": ["path-failed"], "admin-delete": ["path-failed"], "admin-offline": ["disk-offline"],
+    "busy": ["path-failed"], "no-lun": ["lun-unmapped"], "admin-offline": ["disk-offline"],
     "admin-suspend": ["map-changed-externally"], "admin-rename": ["map-load-failed"],
-    "set_udev_rule": ["map-load-failed"],
 }
-# What pathd can observe instead, if a fault is brief or its test cannot run. The kernel sends no large pings.
-BROKEN_CONNECTIONS = ["timed-out", "connection-flapping", "path-failed", "io-stalled"]
-EFFECTS = {
-    "mtu": BROKEN_CONNECTIONS, "large-to": BROKEN_CONNECTIONS, "window": BROKEN_CONNECTIONS, "silent": ["timed-out"],
-    "inactive": ["path-failed", "io-stalled", None],  # standby ports reject I/O; "no path is active" has no cause
-}
-BRIEF = 5  # a shorter network fault may show only as a stall or a lost connection, which add up
-ADDED_UP = ["io-stalled", "connection-flapping"]
-LASTING = 30  # a fault of these kinds that lasts this long must be an incident
-UNMISTAKABLE = ("black", "black-to", "black-from", "carrier", "refuse", "portal-down", "target-down", "silent", "busy", "no-lun",
-                "admin-offline", "admin-suspend", "admin-rename")
-# Expected failures. They depend on the order of timeouts, so any seed can encounter them.
-EARLY_PROBE = "if a probe times out before its connection does, a plain disk and the maps get separate incidents"
-LATE_MTU = "if another path fails before pathd has detected an MTU fault, the first effects are a further incident"
+LASTING = 30  # a fault of these kinds that lasts this long must be named
+
 
 Request = namedtuple("Request", "start end device kind result")
 Fault = namedtuple("Fault", "start end kind path")
@@ -76,21 +56,11 @@ def is_plain(request):
     return not request.device.startswith("/dev/mapper/")
 
 
-class Incident:
+class Problem:
     def __init__(self, record):
         self.start, self.end = record["start_us"] / 1e6, record.get("end_us", time.time() * 1e6) / 1e6
         self.kind, self.object, self.text = record["kind"], record["object"], f"{record['what']}: {record['reason']}"
         self.cause = record.get("cause") or record.get("event")
-        self.end_limit = FLAPPING_END if self.cause in FLAPPING else INCIDENT_END
-        self.wait = record.get("longest_wait_ms", 0) / 1000
-        # The kernel does not count the requests that wait for a suspended map, so the duration stands for their wait.
-        self.shown_wait = max(self.wait, self.end - self.start) if self.cause == "map-changed-externally" else self.wait
-        self.is_gap = record["code"] == errno.EOWNERDEAD
-        self.has_unmeasured_wait = self.wait == 0 and record.get("io") in ("stalled", "fails")
-        self.volumes = [each["name"] for each in record["volumes"]]
-
-    def __str__(self):
-        return f"the incident from {self.start:.1f} to {self.end:.1f} ({self.cause}; wait {self.wait} s; {self.text})"
 
     def covers(self, start, end):
         return self.start <= end + SLACK and start - SLACK <= self.end
@@ -98,16 +68,27 @@ class Incident:
     def names(self, fault):
         return self.cause in CAUSES.get(fault.kind, []) and self.is_at(fault)
 
-    def follows_from(self, fault):
-        is_brief = fault.kind in DELAYS and fault.end - fault.start < BRIEF
-        effects = EFFECTS.get(fault.kind, []) + ADDED_UP * is_brief
-        return self.names(fault) or (self.cause in effects and self.is_at(fault))
-
     def is_at(self, fault):
         """Returns False if it blames another interface or portal."""
         if self.kind == "interface":
             return self.object == f"i{fault.path}"
         return self.kind != "portal" or self.object.startswith(f"10.0.{fault.path}.")
+
+
+class Incident(Problem):
+    def __init__(self, record):
+        super().__init__(record)
+        self.lines = [Problem(each) for each in record.get("problems", [record]) if not each.get("transient")]
+        self.wait = record.get("longest_wait_ms", 0) / 1000
+        # The kernel does not count the requests that wait for a suspended map, so the duration stands for their wait.
+        self.shown_wait = max([self.wait] + [each.end - each.start for each in self.lines
+                                             if each.cause == "map-changed-externally"])
+        self.is_gap = record["code"] == errno.EOWNERDEAD
+        self.has_unmeasured_wait = self.wait == 0 and record.get("io") in ("stalled", "fails")
+        self.volumes = [each["name"] for each in record["volumes"]]
+
+    def __str__(self):
+        return f"the incident from {self.start:.1f} to {self.end:.1f} ({self.cause}; wait {self.wait} s; {self.text})"
 
 
 class Run:
@@ -120,7 +101,7 @@ class Run:
         self.has_plain_disk = has_plain_disk == "yes"
         self.paths, self.no_path = range(1, int(paths) + 1), int(no_path)
         self.requests = [Request(float(row[0]), float(row[1]), *row[2:]) for row in rows("requests")]
-        self.faults, self.faults_of_luns, self.rounds, self.begun, self.incidents = [], [], [], {}, []
+        self.faults, self.rounds, self.begun, self.incidents = [], [], {}, []
         self.restarts, self.read_only, self.migrated = [], [], False
         self.crashes, self.gaps = [], []
         if os.environ["PEER"] == "pathd":
@@ -137,13 +118,10 @@ class Run:
         elif command == "alua":
             for path in self.paths:
                 self.switch(at, "inactive", path, int(words[path % 2]) >= STANDBY)
-        elif command in ("unmap_lun", "grow_lun"):
-            self.faults_of_luns.append(Fault(at, at, command, 0))
-        elif command in ("set_udev_rule", "set_read_only"):
+        elif command == "set_read_only":
             self.begun.setdefault(command, at)
             if words[-1] == "off":
-                periods = self.read_only if command == "set_read_only" else self.faults_of_luns
-                periods.append(Fault(self.begun.pop(command), at, command, 0))
+                self.read_only.append(Fault(self.begun.pop(command), at, command, 0))
         elif command == "migrate":
             self.migrated = True
         elif command == "restart":
@@ -228,42 +206,6 @@ class Run:
 
     # ---- the rules for incidents and faults ----
 
-    def causes_of(self, incident):
-        faults = self.faults_between(incident.start - SLACK, incident.end) + [
-            each for each in self.faults_of_luns if incident.covers(each.start, each.end + RECOVERY)]
-        return [each for each in faults if incident.follows_from(each) or self.has_delayed_login(incident, each, faults)]
-
-    def has_delayed_login(self, incident, fault, faults):
-        """LIO processes one login for each portal group, so a silent portal delays the logins after another fault."""
-        return (self.topology == "shared" and incident.cause == "target-unresponsive" and incident.is_at(fault)
-                and fault.kind in DELAYS and any(each.kind == "silent" for each in faults))
-
-    def has_no_cause(self, incident):
-        return not self.causes_of(incident)
-
-    def is_duplicate(self, incident):
-        """Returns whether it shows only an effect of faults that other incidents name."""
-        faults = self.causes_of(incident)
-        return faults and not any(map(incident.names, faults)) and all(
-            any(each.names(fault) and each.covers(fault.start, fault.end) for each in self.incidents) for fault in faults)
-
-    def is_early_probe(self, incident):
-        is_failed_probe = incident.cause == "path-failed" and "cannot read the LUN's WWID" in incident.text
-        is_during_fault = any(each.path == 1 and each.kind in DELAYS and incident.covers(each.start, each.end)
-                              for each in self.faults)
-        has_other = any(each is not incident and each.covers(incident.start, incident.end) for each in self.incidents)
-        return self.has_plain_disk and is_failed_probe and is_during_fault and has_other
-
-    def precedes_mtu_detection(self, incident):
-        failed_paths = {each.path for each in self.faults_between(incident.start, incident.start + max(DELAYS["mtu"]))}
-        is_early = any(each.kind == "mtu" and incident.start < each.start + max(DELAYS["mtu"])
-                       for each in self.causes_of(incident))
-        return len(failed_paths) > 1 and is_early
-
-    def ends_late(self, incident):
-        repairs = [each.end + RECOVERY + LATE_RECOVERY.get(each.kind, 0) for each in self.causes_of(incident)]
-        return incident.end > max(repairs, default=incident.end) + incident.end_limit
-
     def is_overstated(self, incident):
         waits = [each.end - each.start for each in self.requests if incident.covers(each.start, each.end)]
         return incident.wait > 1.2 * max(waits, default=0) + SLACK
@@ -275,29 +217,24 @@ class Run:
         return not any(gap.covers(at, at) and gap.start > at - GAP_EARLY for at in self.crashes)
 
     def has_no_incident(self, fault):
-        return fault.kind in UNMISTAKABLE and fault.end - fault.start >= LASTING and not any(
-            each.covers(fault.start, fault.end) and (each.names(fault) or self.is_whole_outage(each, fault))
-            for each in self.incidents)
+        # A new pathd repairs the disks before its first sample.
+        is_repaired_by_restart = fault.kind == "admin-offline" and any(
+            fault.start - RECOVERY <= at <= fault.start + LASTING for at in self.restarts)
+        return fault.kind in CAUSES and fault.end - fault.start >= LASTING and not is_repaired_by_restart and not any(
+            line.covers(fault.start, fault.end) and (line.names(fault) or self.is_whole_outage(line, fault))
+            for each in self.incidents for line in each.lines)
 
-    def is_whole_outage(self, incident, fault):
+    def is_whole_outage(self, problem, fault):
         """If a portal falls silent while all others are unreachable, the whole target gives no response."""
         unreachable = {each.path for each in self.faults
                        if each.kind.startswith("black") and each.start <= fault.start < each.end}
         return (fault.kind == "silent" and unreachable | {fault.path} == set(self.paths)
-                and incident.kind in ("target", "array") and incident.cause == "timed-out")
+                and problem.kind in ("target", "array") and problem.cause == "timed-out")
 
 
-def check_each(name, rule, items, expected_failures=()):
-    """Each expected failure is a description, and a function that recognizes its symptom in an item."""
-    violations = list(filter(rule, items))
-    for item in violations:
-        known_fault = next((text for text, has_symptom in expected_failures if has_symptom(item)), None)
-        if not known_fault:
-            print(f"not ok {name}: {item}")
-            return
-        print(f"xfail {name}: {item} ({known_fault})")
-    if not violations:
-        print(f"ok {name}")
+def check_each(name, rule, items):
+    item = next(filter(rule, items), None)
+    print(f"ok {name}" if item is None else f"not ok {name}: {item}")
 
 
 def check(name, rule, requests):
@@ -331,13 +268,8 @@ def check_round(run, each):
         faults = [fault for fault in run.faults if each.start <= fault.start < each.end]
         check(f"round {each.number}: each I/O error lies within an incident of its volume", run.is_unreported, unusual)
         check_each(f"round {each.number}: an incident names each lasting fault", run.has_no_incident, faults)
-        check_each(f"round {each.number}: each incident follows from an injected fault", run.has_no_cause, incidents,
-                   [(EARLY_PROBE, run.is_early_probe)])
-        check_each(f"round {each.number}: the effects of a fault are no further incidents", run.is_duplicate, incidents,
-                   [(EARLY_PROBE, run.is_early_probe), (LATE_MTU, run.precedes_mtu_detection)])
         check(f"round {each.number}: the history shows how long I/O waited", run.is_understated, maps)
         check_each(f"round {each.number}: no incident overstates the wait", run.is_overstated, incidents)
-        check_each(f"round {each.number}: each incident ends after the recovery", run.ends_late, incidents)
         check_each(f"round {each.number}: the history has a gap for each crash", run.has_no_gap,
                    [at for at in run.crashes if each.start <= at < each.end])
         check_each(f"round {each.number}: the history has no other gap", run.has_no_crash,

@@ -11,7 +11,7 @@
 #include <json-c/json.h>
 
 #include "base/cleanup.h"
-#include "status/problem-json.h"
+#include "status/history/record-json.h"
 #include "unit/pathd/manager/manager-config.h"
 #include "unit/pathd/manager/manager-fixture-interface.h"
 #include "unit/pathd/manager/manager-fixture-planes.h"
@@ -106,23 +106,17 @@ static void every_field_is_listed_unchanged(void **state)
 	assert_string_equal(fixture_json_field(incidents, "/0/id"), "3");
 }
 
-/* An unknown name would not be an error, but would silently become a default. */
-static void diagnosis_of_the_open_incident_is_understood(void **)
+/* Otherwise the next daemon would not continue the problem. */
+static void open_incident_has_the_key_of_its_problem(void **)
 {
+	const struct fault fault = { .code = -ECONNREFUSED };
+	const struct problem problem = { .kind = PROBLEM_TARGET,
+					 .object = "iqn.2026-01.org.example:array",
+					 .cause = cause_row(&fault),
+					 .code = ENOTCONN };
 	struct json_object *json = recorded_incident(OPEN_TARGET_LINE);
-	struct problem *problem = problem_read(json);
 
-	assert_int_equal(problem->kind, PROBLEM_TARGET);
-	assert_string_equal(problem->object, "iqn.2026-01.org.example:array");
-	assert_non_null(problem->cause);
-	assert_string_equal(problem->cause->name, "connection-refused");
-	assert_int_equal(problem->code, 107);
-	assert_int_equal(problem->io, PROBLEM_IO_FAILS);
-	assert_string_equal(problem->what, "target iqn.2026-01.org.example:array");
-	assert_string_equal(problem->reason, "connection refused");
-	assert_string_equal(problem->hint,
-			    "check the address and port, and that the target is running");
-	problem_put(problem);
+	assert_int_equal(record_key(json), record_key_of_problem(&problem));
 	json_object_put(json);
 }
 
@@ -158,7 +152,7 @@ int main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		ENGINE_ROW(every_field_is_listed_unchanged),
-		cmocka_unit_test(diagnosis_of_the_open_incident_is_understood),
+		cmocka_unit_test(open_incident_has_the_key_of_its_problem),
 		ENGINE_ROW(open_incident_is_closed_and_a_new_one_gets_the_next_id),
 	};
 

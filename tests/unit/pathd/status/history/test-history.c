@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* Tests that the manager records its problems as incidents, and keeps them across restarts. */
 #include <errno.h>
-#include <inttypes.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <string.h>
@@ -179,33 +178,63 @@ static void report_stall(struct fixture *fixture, uint32_t path_id)
 	fixture->events->map_io_report(fixture->manager, map->id, &report);
 }
 
-static void stall_after_a_recovery(struct fixture *fixture, uint32_t stalled_session)
+static void stall_after_a_recovery_is_a_further_problem_of_its_incident(void **state)
 {
+	struct fixture *fixture = logged_in(state);
+
 	take_down(fixture, 2);
 	run_s(fixture, 5);
 	bring_up(fixture, 2);
 	run_s(fixture, 4);
-	report_stall(fixture, path_of(fixture, stalled_session));
+	report_stall(fixture, path_of(fixture, 3));
 	run_s(fixture, 90);
-}
-
-static void stall_of_a_recovered_session_continues_its_incident(void **state)
-{
-	struct fixture *fixture = logged_in(state);
-
-	stall_after_a_recovery(fixture, 2);
 	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/kind"), "portal");
+	assert_string_equal(field(fixture, "/0/problems/1/event"), "io-stalled");
 	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "5000");
+	assert_int_equal(events_named(fixture, "incident-begun"), 1);
+	assert_int_equal(events_named(fixture, "incident-extended"), 1);
+	assert_int_equal(events_named(fixture, "incident-ended"), 1);
+	assert_int_equal(fixture_check_interface("ListIncidents", 0,
+						 query(fixture, NULL, 0).incidents),
+			 1);
 }
 
-static void stall_of_another_session_after_a_recovery_is_a_new_incident(void **state)
+static void open_incident_names_the_problem_that_is_present(void **state)
 {
 	struct fixture *fixture = logged_in(state);
+	char first[64];
 
-	stall_after_a_recovery(fixture, 3);
-	assert_int_equal(count(fixture, NULL, 0), 2);
-	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "");
-	assert_string_equal(field(fixture, "/1/longest_wait_ms"), "5000");
+	take_down(fixture, 2);
+	run_s(fixture, 20);
+	snprintf(first, sizeof(first), "%s", field(fixture, "/0/object"));
+	bring_up(fixture, 2);
+	take_down(fixture, 3);
+	run_s(fixture, 200);
+	fixture_restart(fixture);
+	run_s(fixture, 100);
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/object"), first);
+	assert_string_equal(fixture_json_field(manager_describe_open_incidents(fixture->manager),
+					       "/0/id"),
+			    "1");
+	assert_string_not_equal(
+		fixture_json_field(manager_describe_open_incidents(fixture->manager), "/0/object"),
+		first);
+}
+
+static void endless_recurrences_do_not_fill_the_memory(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+	struct json_object *open;
+
+	for (int i = 0; i < 300; i++) {
+		report_stall(fixture, path_of(fixture, 2));
+		run_s(fixture, 3);
+	}
+	assert_string_equal(field(fixture, "/0/occurrences"), "300");
+	open = manager_describe_open_incidents(fixture->manager);
+	assert_in_range(strtoul(fixture_json_field(open, "/0/occurrences"), NULL, 10), 200, 260);
 }
 
 static size_t unconfirmed_maps(struct fixture *fixture)
@@ -324,9 +353,10 @@ static void stall_during_a_steady_fault_is_a_separate_incident(void **state)
 	assert_string_equal(field(fixture, "/1/longest_wait_ms"), "5000");
 }
 
-static void steady_fault_is_not_charged_with_a_later_outage(void **state)
+static void broader_problem_begins_when_the_narrower_one_ends(void **state)
 {
 	struct fixture *fixture = logged_in(state);
+	char end_us[24];
 
 	take_down(fixture, 2);
 	run_s(fixture, 200);
@@ -334,8 +364,10 @@ static void steady_fault_is_not_charged_with_a_later_outage(void **state)
 	take_down(fixture, 3);
 	take_down(fixture, 4);
 	run_s(fixture, 100);
-	assert_string_equal(field(fixture, "/0/io"), "continues");
-	assert_string_equal(field(fixture, "/1/io"), "stalled");
+	assert_string_equal(field(fixture, "/0/problems/0/kind"), "portal");
+	assert_string_equal(field(fixture, "/0/problems/1/kind"), "target");
+	snprintf(end_us, sizeof(end_us), "%s", field(fixture, "/0/problems/0/end_us"));
+	assert_string_equal(field(fixture, "/0/problems/1/start_us"), end_us);
 }
 
 static void repeat_stalls(struct fixture *fixture, int times, uint32_t wait_ms,
@@ -483,9 +515,10 @@ static void two_flapping_connections_are_not_counted_twice(void **state)
 	struct fixture *fixture = logged_in(state);
 
 	reset_two_sessions_in_turn(fixture, 6);
-	assert_int_equal(count(fixture, NULL, 0), 2);
-	assert_string_equal(field(fixture, "/0/cause"), "closed-by-target");
-	assert_string_equal(field(fixture, "/1/cause"), "closed-by-target");
+	assert_int_equal(count(fixture, NULL, 0), 1);
+	assert_string_equal(field(fixture, "/0/problems/0/cause"), "closed-by-target");
+	assert_string_equal(field(fixture, "/0/problems/1/cause"), "closed-by-target");
+	assert_string_equal(field(fixture, "/0/problems/2/cause"), "");
 }
 
 static void resets_of_two_sessions_add_up_if_neither_is_flapping(void **state)
@@ -631,7 +664,7 @@ static void problem_keeps_its_start_during_the_first_login_after_a_restart(void 
 	assert_string_equal(problem_field(fixture, 0, "since_us"), since_us);
 }
 
-static void silence_of_adopted_sessions_explains_a_stall_before_the_restart(void **state)
+static void silence_of_adopted_sessions_follows_a_stall_before_the_restart(void **state)
 {
 	struct fixture *fixture = logged_in(state);
 
@@ -646,10 +679,10 @@ static void silence_of_adopted_sessions_explains_a_stall_before_the_restart(void
 		fixture->sessions[id].unresponsive = true;
 	run_s(fixture, 20);
 	assert_int_equal(count(fixture, NULL, 0), 1);
-	assert_string_equal(field(fixture, "/0/cause"), "timed-out");
+	assert_string_equal(field(fixture, "/0/problems/1/cause"), "timed-out");
 }
 
-static void new_fault_after_a_restart_is_a_new_incident(void **state)
+static void new_fault_after_a_restart_is_a_new_problem(void **state)
 {
 	struct fixture *fixture = logged_in(state);
 
@@ -659,42 +692,24 @@ static void new_fault_after_a_restart_is_a_new_incident(void **state)
 	fixture_restart(fixture);
 	run_s(fixture, 10);
 	outage(fixture, 3);
-	assert_int_equal(count(fixture, NULL, 0), 2);
+	assert_string_equal(field(fixture, "/0/problems/0/end_unknown"), "true");
+	assert_string_equal(field(fixture, "/0/problems/1/kind"), "portal");
+	assert_string_equal(field(fixture, "/0/problems/1/end_unknown"), "");
 }
 
-/* Stores an open incident of mpath0 that the previous daemon saw last at @seen_us. */
-static void store_open_incident(struct fixture *fixture, uint64_t seen_us)
-{
-	FILE *file = fopen(fixture->history_file, "w");
-
-	fprintf(file,
-		"{'id':1,'severity':1,'occurrences':1,'start_us':1,'seen_us':%" PRIu64 ","
-		"'kind':'target','object':'old','volumes':[{'name':'mpath0'}],'volume_count':1}",
-		seen_us);
-	fclose(file);
-}
-
-/* Flapping is reported only from the fifth loss, but is dated from the first. */
-static void fault_that_begins_after_a_restart_does_not_continue_an_old_incident(void **state)
+static void many_problems_of_one_kind_do_not_hide_another_kind(void **state)
 {
 	struct fixture *fixture = logged_in(state);
+	char text[8192] = "";
 
-	/* The stall seems to predate the restart, so it keeps the stored incident present. */
-	store_open_incident(fixture, wall_clock_us() + 10000000);
-	fixture_restart(fixture);
-	run_s(fixture, 2);
-	fixture->events->map_io_report(fixture->manager, fixture_map(fixture, NULL)->id,
-				       &(struct plane_io_report){ .stalled = 1,
-								  .longest_ms = 1500 });
-	run_s(fixture, 20);
-	assert_int_equal(count(fixture, NULL, 0), 1);
-	for (int losses = 0; losses < 5; losses++) {
-		fixture_lose(fixture, 1, PLANE_DOWN_TIMEOUT);
-		run_s(fixture, 20);
-	}
-	assert_int_equal(count(fixture, NULL, 0), 2);
-	assert_string_equal(field(fixture, "/0/object"), "old");
-	assert_string_equal(field(fixture, "/1/cause"), "connection-flapping");
+	for (int i = 0; i < 100; i++)
+		sprintf(text + strlen(text), "[login iqn.2026-01.org.example:missing%d]\n", i);
+	load_config(fixture, text);
+	run_s(fixture, 90);
+	assert_int_equal(count(fixture, NULL, 0), 64);
+	take_down(fixture, 2);
+	run_s(fixture, 10);
+	assert_string_equal(field(fixture, "/64/kind"), "portal");
 }
 
 static void problem_that_no_longer_fits_into_the_status_does_not_end(void **state)
@@ -731,7 +746,6 @@ static int set_up_ports(void **state)
 	return 0;
 }
 
-/* The rule for the last sessions of a fault applies only to sessions that are down. */
 static void fibre_channel_ports_that_recover_in_turn_are_one_incident(void **state)
 {
 	struct fixture *fixture = *state;
@@ -898,15 +912,16 @@ int main(void)
 		BOTH_PLANES(outage_of_a_portal_is_one_incident_with_its_effect),
 		BOTH_PLANES(wait_that_outlasts_its_incident_is_recorded_in_full),
 		BOTH_PLANES(stall_on_a_quiet_host_is_an_incident),
-		BOTH_PLANES(stall_of_a_recovered_session_continues_its_incident),
-		BOTH_PLANES(stall_of_another_session_after_a_recovery_is_a_new_incident),
+		BOTH_PLANES(stall_after_a_recovery_is_a_further_problem_of_its_incident),
+		BOTH_PLANES(open_incident_names_the_problem_that_is_present),
+		ENGINE_ROW(endless_recurrences_do_not_fill_the_memory),
 		BOTH_PLANES(resend_after_a_refusal_is_only_part_of_its_incident),
 		BOTH_PLANES(resend_after_an_unanswered_login_also_needs_an_acknowledgement),
 		KERNEL_ROW(unanswered_login_is_remembered_across_a_restart),
 		BOTH_PLANES(steady_fault_is_not_charged_with_a_stall),
 		BOTH_PLANES(steady_fault_is_not_charged_with_the_failover_of_another),
 		BOTH_PLANES(stall_during_a_steady_fault_is_a_separate_incident),
-		BOTH_PLANES(steady_fault_is_not_charged_with_a_later_outage),
+		BOTH_PLANES(broader_problem_begins_when_the_narrower_one_ends),
 		BOTH_PLANES(short_stalls_add_up_to_one_incident),
 		KERNEL_ROW(short_stalls_of_a_plain_disk_add_up_too),
 		ENGINE_ROW(series_ends_after_10_minutes_without_a_stall),
@@ -925,9 +940,9 @@ int main(void)
 		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),
 		BOTH_PLANES(incident_continues_if_the_next_daemon_finds_another_cause),
 		ENGINE_ROW(problem_keeps_its_start_during_the_first_login_after_a_restart),
-		KERNEL_ROW(silence_of_adopted_sessions_explains_a_stall_before_the_restart),
-		BOTH_PLANES(new_fault_after_a_restart_is_a_new_incident),
-		KERNEL_ROW(fault_that_begins_after_a_restart_does_not_continue_an_old_incident),
+		KERNEL_ROW(silence_of_adopted_sessions_follows_a_stall_before_the_restart),
+		BOTH_PLANES(new_fault_after_a_restart_is_a_new_problem),
+		ENGINE_ROW(many_problems_of_one_kind_do_not_hide_another_kind),
 		ENGINE_ROW(problem_that_no_longer_fits_into_the_status_does_not_end),
 		cmocka_unit_test_setup_teardown(
 			fibre_channel_ports_that_recover_in_turn_are_one_incident, set_up_ports,
