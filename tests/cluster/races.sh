@@ -58,7 +58,8 @@ recover() {
 	for node in "${losers[@]}"; do
 		on "$node" pr unfence
 		[ $? = 3 ] || { echo "node $node need not reboot"; return 1; }
-		on "$node" pr unfence --without-reboot || return
+		# A node that is still busy with its unfence would lose the next round too.
+		on "$node" pr unfence --without-reboot && on "$node" pr verify || return
 	done
 }
 run_races() { # NAME NODE…

@@ -4,12 +4,12 @@
 # between 2 s before its fence and 4 s after that has started. The fencing node a (kernel data plane) and node c
 # (engine) have verified I/O with large writes too, none of which may fail.
 # With tgt as the target, each fence is repeated, which resets the LUN under the writes of the survivors.
-# Usage: fence-under-load.sh [ROUNDS [lio|tgt]]
+# Usage: fence-under-load.sh [lio|tgt [ROUNDS]]
 kernel_virtual_time=yes
 export PATHD_KERNEL_SECONDS=${PATHD_KERNEL_SECONDS:-900} PATHD_VIRTUAL_SECONDS=${PATHD_VIRTUAL_SECONDS:-3600}
 . "$(dirname "$0")/../lib.sh" "$@"
 . "$kernel_lib/reservations.sh"
-rounds=${1:-40} target_kind=${2:-lio} node_list=1=a,2=b,3=c traffic_iops=4
+target_kind=${1:-lio} rounds=${2:-40} node_list=1=a,2=b,3=c traffic_iops=4
 
 start_writer() { # NODE OFFSET FIO-OPTION…: sets $spawned
 	local target=(--ioengine=nbd "--uri=nbd+unix:///?socket=$work/$1/run/nbd/mpath0.sock")
