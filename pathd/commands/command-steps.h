@@ -31,8 +31,8 @@ void command_store(struct manager *manager, const struct manager_reply *reply,
 		   const struct command_change *change);
 
 #define COMMAND_POLL_MIN_MS 20
-/* Our limit for the engine to report that an NBD client has disconnected. */
-#define COMMAND_DISCONNECT_MS 1000
+/* Our limit for udev to close a device, and for the engine to report that an NBD client has gone. */
+#define COMMAND_BRIEF_USE_MS 1000
 
 /** An operation that polls a condition until it holds or a deadline passes. Embedded in its owner. */
 struct command_wait {
@@ -41,6 +41,8 @@ struct command_wait {
 	struct command *command; /* holds a reference; NULL: no client waits for the result */
 	uint64_t begun_ms;
 	uint64_t deadline_ms;
+	/* For command_wait_for_users(). The defaults are COMMAND_BRIEF_USE_MS and the deadline. */
+	uint64_t busy_until_ms, unknown_until_ms;
 	sd_event_source *timer;
 	void (*poll)(struct command_wait *wait);
 };
@@ -58,6 +60,13 @@ void command_wait_begin(struct command_wait *wait, struct manager *manager, stru
 void command_wait_again(struct command_wait *wait);
 /** Schedules the next poll in @delay_ms. */
 void command_wait_for(struct command_wait *wait, uint64_t delay_ms);
+/**
+ * command_wait_for_users - schedule the next poll if the users of a map or disk may still go away.
+ * @code: -EBUSY if a user is known, -EAGAIN if the search has not finished, or any other result
+ *
+ * Returns false if the command must act on @code now.
+ */
+bool command_wait_for_users(struct command_wait *wait, int code);
 bool command_wait_expired(const struct command_wait *wait);
 /** Stops polling and completes the command, with @fault as its error unless that is NULL. */
 void command_wait_end(struct command_wait *wait, const struct fault *fault);

@@ -19,7 +19,6 @@
 #include "pathd/cause.h"
 #include "internal.h"
 #include "required-disks.h"
-#include "host/udev-queue.h"
 #include "maps/identity/identity.h"
 #include "maps/in-use.h"
 #include "maps/paths/paths.h"
@@ -27,9 +26,6 @@
 #include "util/memory.h"
 #include "util/run-state.h"
 
-#define FIRST_POLL_MS 20
-#define POLL_INTERVAL_MS 100
-#define POLLS_MAX 10
 #define DISK_CHECK_TIMEOUT_MS 10000 /* our limit for determining whether a disk is in use */
 
 /* A session that a logout of all sessions skips because one of its disks is in use. */
@@ -46,7 +42,6 @@ struct logout_op {
 	struct manager_session_selector which;
 	char *target;
 	char *portal;
-	unsigned int polls;
 	struct skipped *skipped;
 	size_t skipped_count;
 	struct fault refusal; /* why a map could not be removed; code 0: no such error */
@@ -439,7 +434,7 @@ static bool removes_maps_first(const struct logout_op *logout)
 	list_for_each(nexus, &logout->wait.manager->maps->nexuses, node)
 		if (is_left_to_client(nexus, &logout->which))
 			return false;
-	return logout->wait.manager->setup.plane_ops->host && !logout->which.dry_run;
+	return plane_traits(logout->wait.manager)->refuses_removal && !logout->which.dry_run;
 }
 
 static void continue_logout(struct logout_op *logout)
@@ -490,18 +485,10 @@ static bool remove_maps(struct logout_op *logout)
 	return any;
 }
 
-/*
- * On a busy host, POLLS_MAX polls are not enough for the kernel to report an open count, or for
- * udev's programs to close a device.
- */
 static bool awaits_open_count(const struct logout_op *logout)
 {
 	struct map *map;
 
-	if (logout->which.ignore_users || command_wait_expired(&logout->wait))
-		return false;
-	if (logout->wait.manager->setup.plane_ops->host && udev_has_events())
-		return true;
 	list_for_each(map, &logout->wait.manager->maps->all, node)
 		if (map->users.refreshing && map->users.count == 0 &&
 		    affects_users(map, &logout->which))
@@ -509,37 +496,49 @@ static bool awaits_open_count(const struct logout_op *logout)
 	return false;
 }
 
+/* Returns true if it has scheduled another poll. */
+static bool wait_again(struct logout_op *logout, int code)
+{
+	if (!command_wait_for_users(&logout->wait, code))
+		return false;
+	poll_open_counts(logout->wait.manager, &logout->which, true);
+	return true;
+}
+
 static void on_poll(struct command_wait *wait)
 {
 	struct logout_op *logout = container_of(wait, struct logout_op, wait);
-	struct manager *manager = wait->manager;
-	const bool last = !awaits_open_count(logout) && ++logout->polls >= POLLS_MAX;
+	const struct manager_session_selector *which = &logout->which;
 	struct fault fault = { 0 };
-	int code = check_users(manager, &logout->which, &fault);
+	int code = check_users(wait->manager, which, &fault);
 
 	/* Another logout may have removed the other paths meanwhile. */
-	if (code == 0 && logout->which.keep_required)
-		code = check_required(manager, &logout->which, &fault);
-	if (code == 0 || (last && logout->which.all))
-		code = check_disks(manager, &logout->which, logout->wait.begun_ms, &fault);
-	if (code == -EAGAIN ? !command_wait_expired(wait) : code < 0 && !last) {
-		poll_open_counts(manager, &logout->which, true);
-		command_wait_for(wait, POLL_INTERVAL_MS);
-	} else if (code < 0 && !logout->which.ignore_users && !logout->which.all) {
-		finish(logout, &fault);
-	} else {
-		if (code < 0 && !logout->which.ignore_users)
-			skip_busy_sessions(logout);
-		if (!removes_maps_first(logout) || !remove_maps(logout))
-			continue_logout(logout);
+	if (code == 0 && which->keep_required)
+		code = check_required(wait->manager, which, &fault);
+	if (code < 0 && wait_again(logout, awaits_open_count(logout) ? -EAGAIN : code))
+		return;
+
+	/* A logout of all sessions continues without those of the maps that are in use. */
+	if (code == 0 || which->all) {
+		code = check_disks(wait->manager, which, wait->begun_ms, &fault);
+		if (wait_again(logout, code))
+			return;
 	}
+	if (code < 0 && !which->ignore_users && !which->all) {
+		finish(logout, &fault);
+		return;
+	}
+	if (code < 0 && !which->ignore_users)
+		skip_busy_sessions(logout);
+	if (!removes_maps_first(logout) || !remove_maps(logout))
+		continue_logout(logout);
 }
 
 /* The engine's count of users can still include an NBD client that has just disconnected. */
 static bool must_wait_for_users(struct manager *manager,
 				const struct manager_session_selector *which)
 {
-	if (!manager->setup.plane_ops->host)
+	if (!plane_traits(manager)->has_block_devices)
 		return !which->ignore_users && check_users(manager, which, NULL) < 0;
 	return poll_open_counts(manager, which, false) ||
 	       check_disks(manager, which, manager_now_ms(manager), NULL) < 0;
@@ -551,14 +550,15 @@ static void wait_for_users(struct manager *manager, const struct manager_session
 	struct logout_op *logout = memory_new(sizeof(*logout));
 
 	command_wait_begin(&logout->wait, manager, &manager->operations->logouts,
-			   DISK_CHECK_TIMEOUT_MS, on_poll);
+			   which->ignore_users ? COMMAND_BRIEF_USE_MS : DISK_CHECK_TIMEOUT_MS,
+			   on_poll);
 	logout->target = which->target ? text_copy(which->target) : NULL;
 	logout->portal = which->portal ? text_copy(which->portal) : NULL;
 	logout->which = *which;
 	logout->which.target = logout->target;
 	logout->which.portal = logout->portal;
 	logout->wait.command = command;
-	command_wait_for(&logout->wait, FIRST_POLL_MS);
+	command_wait_again(&logout->wait);
 }
 
 static const char *selector_name(const struct manager_session_selector *which)

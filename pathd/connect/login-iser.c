@@ -8,7 +8,7 @@
 
 int login_iser_check(const struct login_plan *plan, struct fault *fault)
 {
-	if (!plan->manager->setup.plane_ops->host)
+	if (!plane_traits(plan->manager)->has_iser)
 		return fault_set(fault, -EOPNOTSUPP, "iSER needs the kernel data plane");
 	if (*plan->from)
 		return fault_set(

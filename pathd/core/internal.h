@@ -17,6 +17,8 @@ int shortage_monitor_open(struct manager *manager, struct fault *fault);
 void shortage_monitor_close(struct manager *manager);
 void manager_settle_soon(struct manager *manager);
 uint64_t manager_now_ms(struct manager *manager);
+/** Returns what the data plane does itself. */
+const struct plane_traits *plane_traits(const struct manager *manager);
 /** Counts a session initialization. After many, free heap memory is returned to the system. */
 void manager_schedule_trim(struct manager *manager);
 /** Schedules a backup of the state database. The timer is not run if the daemon exits first. */

@@ -22,6 +22,11 @@
 #define STORE_RETRY_MS 5000 /* our limit */
 #define STORE_HUNG_MS 30000 /* our limit: a write that takes longer is reported */
 
+const struct plane_traits *plane_traits(const struct manager *manager)
+{
+	return &manager->setup.plane_ops->traits;
+}
+
 uint64_t manager_now_ms(struct manager *manager)
 {
 	return loop_now_ms(manager->setup.event);

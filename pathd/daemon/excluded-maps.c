@@ -2,80 +2,49 @@
 /* The state database has no product names, and a running daemon locks it. So this reads sysfs. */
 #include "excluded-maps.h"
 
-#include <glob.h>
-#include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/cleanup.h"
 #include "base/utf8.h"
+#include "host/block-stack.h"
 
-constexpr size_t VALUE_SIZE = 160;
-
-static const char *read_value(const char *directory, const char *name, char out[VALUE_SIZE])
+static const struct config_pattern *find_exclusion(const struct config *config, const char *map,
+						   const char *wwid)
 {
-	cleanup(fclosep) FILE *file = nullptr;
-	char path[PATH_MAX];
-	size_t length;
+	files_each(disk, files_find("%s/slaves/*", map)) {
+		struct file_text vendor = disk_inquiry(disk, "vendor");
+		struct file_text product = disk_inquiry(disk, "model");
+		const struct config_pattern *found;
 
-	snprintf(path, sizeof(path), "%s/%s", directory, name);
-	file = fopen(path, "re");
-	if (!file || !fgets(out, VALUE_SIZE, file))
-		*out = '\0';
-	for (length = strlen(out); length > 0 && strchr(" \n", out[length - 1]);)
-		out[--length] = '\0';
-	utf8_clean(out);
-	return out;
-}
-
-static const char *transport_of(const char *disk)
-{
-	cleanup(freep) char *path = realpath(disk, nullptr);
-
-	if (path && strstr(path, "/session"))
-		return "iscsi";
-	if (path && strstr(path, "/rport-"))
-		return "fc";
-	return path && strstr(path, "/end_device-") ? "sas" : "scsi";
+		utf8_clean(vendor.text);
+		utf8_clean(product.text);
+		found = config_exclusion(config, vendor.text, product.text, disk_transport(disk),
+					 wwid);
+		if (found)
+			return found;
+	}
+	return nullptr;
 }
 
 static void check_map(const struct config *config, const char *map, const char *wwid, FILE *out)
 {
-	char pattern[PATH_MAX], name[VALUE_SIZE], vendor[VALUE_SIZE], product[VALUE_SIZE];
-	const struct config_pattern *found = nullptr;
-	glob_t disks = { 0 };
+	const struct config_pattern *found = find_exclusion(config, map, wwid);
+	struct file_text name = file_line("%s/dm/name", map);
 
-	snprintf(pattern, sizeof(pattern), "%s/slaves/*", map);
-	glob(pattern, 0, nullptr, &disks);
-	for (size_t i = 0; i < disks.gl_pathc && !found; i++) {
-		const char *disk = disks.gl_pathv[i];
-
-		found = config_exclusion(config, read_value(disk, "device/vendor", vendor),
-					 read_value(disk, "device/model", product),
-					 transport_of(disk), wwid);
-	}
-	globfree(&disks);
+	utf8_clean(name.text);
 	if (!found)
 		return;
 	fprintf(out, "pathd: note: `exclude = %s%s%s%s%s` applies to the existing map %s\n",
 		strcmp(found->transport, "*") == 0 ? "" : found->transport,
 		strcmp(found->transport, "*") == 0 ? "" : ":", found->vendor,
-		*found->vendor ? "/" : "", found->product, read_value(map, "dm/name", name));
+		*found->vendor ? "/" : "", found->product, name.text);
 }
 
 void excluded_maps_print(const struct config *config, FILE *out)
 {
 	/* Alongside multipathd, the maps with its prefix are meant to be excluded. */
 	const char *prefix = config->daemon.coexist_with_multipathd ? "pathd-" : "mpath-";
-	glob_t maps = { 0 };
 
-	glob("/sys/block/dm-*", 0, nullptr, &maps);
-	for (size_t i = 0; i < maps.gl_pathc; i++) {
-		char uuid[VALUE_SIZE];
-
-		if (strncmp(read_value(maps.gl_pathv[i], "dm/uuid", uuid), prefix,
-			    strlen(prefix)) == 0)
-			check_map(config, maps.gl_pathv[i], uuid + strlen(prefix), out);
-	}
-	globfree(&maps);
+	files_each(map, files_find("/sys/block/dm-*"))
+		if (strncmp(file_line("%s/dm/uuid", map).text, prefix, strlen(prefix)) == 0)
+			check_map(config, map, block_map_wwid(map).text, out);
 }

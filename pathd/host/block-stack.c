@@ -7,19 +7,95 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include "device-node.h"
+#include "iscsi-sessions.h"
+#include "mounts.h"
 #include "util/text-file.h"
 
-bool block_name_of(dev_t device, char name[32])
-{
-	char link[48], target[PATH_MAX];
-	ssize_t length;
+#define LAYERS_MAX 16 /* our limit: depth of stacked block devices */
 
-	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(device), minor(device));
-	length = device == 0 ? -1 : readlink(link, target, sizeof(target) - 1);
-	if (length < 0)
-		return false;
-	target[length] = '\0';
-	return snprintf(name, 32, "%s", basename(target)) < 32;
+bool block_name_of(const char *root, dev_t device, char name[32])
+{
+	const struct file_text link = file_link("%s/sys/dev/block/%u:%u", root, major(device),
+						minor(device));
+
+	return *link.text && snprintf(name, 32, "%s", basename(link.text)) < 32;
+}
+
+dev_t block_number(const char *dir)
+{
+	unsigned int upper, lower;
+
+	if (sscanf(file_line("%s/dev", dir).text, "%u:%u", &upper, &lower) != 2)
+		return 0;
+	return makedev(upper, lower);
+}
+
+dev_t block_of_node(const char *root, const char *node)
+{
+	char path[PATH_MAX];
+	struct stat status;
+
+	if (!device_node_resolve(root, node, path, &status) || !S_ISBLK(status.st_mode))
+		return 0;
+	return status.st_rdev;
+}
+
+/* btrfs reports an anonymous device number. */
+dev_t block_of_mount(const char *root, const struct mount *mount)
+{
+	return major(mount->device) != 0 ? mount->device : block_of_node(root, mount->source);
+}
+
+static struct file_text wwid_of(struct file_text uuid)
+{
+	struct file_text wwid = {};
+
+	if (strncmp(uuid.text, "mpath-", 6) == 0 || strncmp(uuid.text, "pathd-", 6) == 0)
+		strcpy(wwid.text, uuid.text + 6);
+	return wwid;
+}
+
+struct file_text block_map_wwid(const char *dir)
+{
+	return wwid_of(file_line("%s/dm/uuid", dir));
+}
+
+/* Several device-mapper devices can hold the same disk. */
+bool disk_is_path(const char *dir)
+{
+	files_each(holder, files_list("%s/holders", dir))
+		if (*wwid_of(file_line("%s/holders/%s/dm/uuid", dir, holder)).text)
+			return true;
+	return false;
+}
+
+const char *disk_transport(const char *dir)
+{
+	cleanup(freep) char *real = realpath(dir, NULL);
+
+	if (real && kernel_session_in_path(real) != 0)
+		return "iscsi";
+	if (real && strstr(real, "/rport-"))
+		return "fc";
+	return real && strstr(real, "/end_device-") ? "sas" : "scsi";
+}
+
+uint32_t disk_session(const char *dir)
+{
+	cleanup(freep) char *real = realpath(dir, NULL);
+
+	return kernel_session_in_path(real ?: "");
+}
+
+struct file_text disk_inquiry(const char *dir, const char *field)
+{
+	struct file_text line = file_line("%s/device/%s", dir, field);
+
+	for (size_t length = strlen(line.text); length > 0 && line.text[length - 1] == ' ';
+	     length--)
+		line.text[length - 1] = '\0';
+	return line;
 }
 
 /* sysfs gives each new directory or link a new inode number. */
@@ -60,24 +136,26 @@ int64_t block_file_system_id(const char *name)
 	return id == -ENOENT ? btrfs_id(name) : id;
 }
 
-void block_visit_lower(const char *name, void (*visit)(void *owner, const char *name), void *owner)
+static void visit_layer(const char *root, const char *name, unsigned int layer,
+			void (*visit)(void *owner, const char *name), void *owner)
 {
-	cleanup(closedirp) DIR *lower = NULL;
-	cleanup(freep) char *disk = NULL;
-	const struct dirent *entry;
-	char path[NAME_MAX + 32];
-
 	visit(owner, name);
-	snprintf(path, sizeof(path), "/sys/class/block/%s/slaves", name);
-	lower = SHORTAGE_RETRY(NULL, opendir(path));
-	while (lower && (entry = readdir(lower)))
-		if (entry->d_name[0] != '.')
-			block_visit_lower(entry->d_name, visit, owner);
-	if (lower)
+	if (layer == LAYERS_MAX)
 		return;
+	files_each(lower, files_list(BLOCK_DIR "/slaves", root, name))
+		visit_layer(root, lower, layer + 1, visit, owner);
+
 	/* A partition is a subdirectory of its disk. */
-	snprintf(path, sizeof(path), "/sys/class/block/%s/..", name);
-	disk = realpath(path, NULL);
-	if (disk && strcmp(basename(disk), "block") != 0)
-		block_visit_lower(basename(disk), visit, owner);
+	if (file_exists(BLOCK_DIR "/partition", root, name)) {
+		struct file_text link = file_link(BLOCK_DIR, root, name);
+
+		*(strrchr(link.text, '/') ?: link.text) = '\0';
+		visit_layer(root, basename(link.text), layer + 1, visit, owner);
+	}
+}
+
+void block_visit_lower(const char *root, const char *name,
+		       void (*visit)(void *owner, const char *name), void *owner)
+{
+	visit_layer(root, name, 0, visit, owner);
 }

@@ -1,76 +1,51 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/*
- * Finds out what is using a block device. These functions read /sys and /proc, and may block briefly.
- * For processes that have a disk open without O_EXCL, see openers.h.
- *
- * @root is "" or an alternative root directory. @dir is the sysfs directory of a disk or partition,
- * including @root; its last component is the device's name, such as "sdb".
- */
+/* Finds out what is using a block device. Any thread may call these functions. */
 #pragma once
 
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
 
-struct mount;
+/** The kinds of users. A search for any but the first two can block for long. */
+enum disk_user {
+	DISK_USER_NONE = 0,
+	DISK_USER_HOLDER = 1 << 0, /* a device that is stacked on it, such as a map or md */
+	DISK_USER_MOUNT = 1 << 1,  /* a mount, swap space or a loop device */
+	/* It has used O_EXCL: ZFS, or a mount in another namespace. The test can make a mount fail. */
+	DISK_USER_EXCLUSIVE = 1 << 2,
+	DISK_USER_WRITER = 1 << 3, /* a process in /proc, which needs CAP_SYS_PTRACE */
+	DISK_USER_READER = 1 << 4,
+	DISK_SKIP_STOPPED = 1 << 5, /* no user: do not open a SCSI disk that is not running */
 
-/**
- * The host's mounts, swap areas, btrfs members and loop devices. The first query reads them, and later
- * queries reuse the result, so one pass over many disks should share one object.
- */
-struct disk_uses {
-	const char *root; /* may be NULL */
-	char *list;       /* NULL until it is read; one line for each use */
+	DISK_USER_VISIBLE = DISK_USER_HOLDER | DISK_USER_MOUNT,
+	DISK_USER_PROCESS = DISK_USER_WRITER | DISK_USER_READER,
 };
 
-/** disk_uses_clear - free the result, so that the next query reads again. Usable with cleanup(). */
+/** Lets the searches for many disks share what they read. */
+struct disk_uses {
+	const char *root; /* NULL, or an alternative root directory */
+	uint64_t since_ms; /* CLOCK_MONOTONIC: a scan of /proc that began after this time is reused */
+	char *list;        /* the mounts; NULL until they are read */
+};
+
+/** Frees the mounts, so that the next search reads them again. Usable with cleanup(). */
 void disk_uses_clear(struct disk_uses *uses);
 
-/** disk_read_number - get the device number. Returns false if the device does not exist. */
-bool disk_read_number(const char *dir, dev_t *device);
-
-/** disk_of_mount - return the block device of a mount, or 0. Never accesses the mount point. */
-dev_t disk_of_mount(const char *root, const struct mount *mount);
-
 /**
- * disk_find_user - find a holder, mount or other visible use of a disk or one of its partitions.
- * @text: receives the use: "sdb is mounted at /mnt", "sdb1 is used by dm-0 (vg-root)"
+ * disk_find_user - find a user of a block device or of one of its partitions.
+ * @uses: NULL for a single search
+ * @name: the kernel's name of the device, such as "sdb"
+ * @kinds: the enum disk_user to search for, which is done in that order
+ * @text: receives "sdb is mounted at /mnt" or "sdb1 is used by dm-0 (vg-root)"; may be NULL if @size is 0
+ *
+ * Returns the kind of the first user. For a process, that is DISK_USER_PROCESS & @kinds.
  */
-bool disk_find_user(struct disk_uses *uses, const char *dir, char *text, size_t size);
+enum disk_user disk_find_user(struct disk_uses *uses, const char *name, unsigned int kinds,
+			      char *text, size_t size);
 
-/**
- * disk_find_mount - find a user of a block device other than device-mapper or md.
- * @text: receives the use: "mounted at /mnt", "part of a mounted btrfs file system",
- *   "used as swap space", "used by loop0"
- */
-bool disk_find_mount(struct disk_uses *uses, dev_t device, char *text, size_t size);
-
-/**
- * deleted_disk_has_user - find a holder, mount or opener of a deleted SCSI disk or its partitions.
- * @name, @device: those that the disk had
- * @since_ms: see opener_find(), which this function calls, and which blocks
- */
+/** Like that for a SCSI disk that was deleted, and had this name and number. Blocks. */
 bool deleted_disk_has_user(const char *name, dev_t device, uint64_t since_ms);
 
-/** disk_describe_holder - write "sdb is used by dm-0 (vg-root)" to @text. @holder is "dm-0". */
-void disk_describe_holder(const char *dir, const char *holder, char *text, size_t size);
-
-/** disk_read_map_name - get the name of a map of pathd or multipathd. False for other devices. */
-bool disk_read_map_name(const char *dir, char *name, size_t size);
-
-/** disk_is_path - return whether the disk is a path of a map of pathd or multipathd. */
-bool disk_is_path(const char *dir);
-
-/**
- * disk_node_is_exclusive - test with O_EXCL whether the disk @name is opened exclusively.
- *
- * This detects users that disk_find_user() cannot see, such as ZFS or a mount in another mount
- * namespace. May block on the disk.
- */
-bool disk_node_is_exclusive(const char *root, const char *name);
-
-/**
- * disk_is_exclusive - test with O_EXCL whether the disk with the sysfs directory @dir is opened
- * exclusively. Returns false for a disk that is not running. May block on the disk.
- */
-bool disk_is_exclusive(const char *root, const char *dir);
+/** Writes "sdb is used by dm-0 (vg-root)" to @text. @root may be "", and @holder is "dm-0". */
+void disk_describe_holder(const char *root, const char *name, const char *holder, char *text,
+			  size_t size);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Finds the processes that have a block device open. Reading /proc/PID/fd needs CAP_SYS_PTRACE. */
+/* The part of disk-users.c that finds the processes that have a block device open. */
 #pragma once
 
 #include <stdint.h>

@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "system-maps.h"
 
-#include <glob.h>
 #include <limits.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,10 +9,9 @@
 
 #include "base/cleanup.h"
 
+#include "block-stack.h"
 #include "device-node.h"
 #include "mounts.h"
-
-#define LAYERS_MAX 16 /* our limit: depth of stacked block devices */
 
 bool system_maps_have(const struct system_maps *maps, const char *wwid)
 {
@@ -24,50 +21,35 @@ bool system_maps_have(const struct system_maps *maps, const char *wwid)
 	return false;
 }
 
-__attribute__((format(printf, 1, 2))) static FILE *open_file(const char *format, ...)
-{
-	char path[PATH_MAX];
-	va_list arguments;
+struct search {
+	const char *root;
+	struct system_maps *maps;
+};
 
-	va_start(arguments, format);
-	vsnprintf(path, sizeof(path), format, arguments);
-	va_end(arguments);
-	return fopen(path, "re");
+static void add_if_map(void *owner, const char *name)
+{
+	const struct search *search = owner;
+	struct system_maps *maps = search->maps;
+	struct file_text wwid;
+	char dir[PATH_MAX];
+
+	snprintf(dir, sizeof(dir), BLOCK_DIR, search->root, name);
+	wwid = block_map_wwid(dir);
+	if (*wwid.text && maps->count < SYSTEM_MAPS_MAX && !system_maps_have(maps, wwid.text))
+		snprintf(maps->wwids[maps->count++], PLANE_NAME_MAX, "%.127s", wwid.text);
 }
 
-static bool read_wwid(const char *device, char wwid[PLANE_NAME_MAX])
+static void add_below(const char *root, const struct mount *mount, struct system_maps *maps)
 {
-	cleanup(fclosep) FILE *file = open_file("%s/dm/uuid", device);
-	char prefix[8];
+	struct search search = { root, maps };
+	char name[32], node[PATH_MAX];
+	struct stat status;
 
-	static_assert(PLANE_NAME_MAX >= 128, "the buffer must match the scanf field width");
-	return file && fscanf(file, "%7[a-z]-%127s", prefix, wwid) == 2 &&
-	       (strcmp(prefix, "mpath") == 0 || strcmp(prefix, "pathd") == 0);
-}
-
-/*
- * Add the maps at or below @device, a sysfs directory. For a partition of an MD device, the slaves
- * are listed in the parent directory.
- */
-static void add_below(const char *device, unsigned int layer, struct system_maps *maps)
-{
-	cleanup(fclosep) FILE *partition = open_file("%s/partition", device);
-	char wwid[PLANE_NAME_MAX], pattern[PATH_MAX];
-	glob_t below;
-
-	if (read_wwid(device, wwid)) {
-		if (maps->count < SYSTEM_MAPS_MAX && !system_maps_have(maps, wwid))
-			strcpy(maps->wwids[maps->count++], wwid);
-		return;
-	}
-	if (snprintf(pattern, sizeof(pattern), "%s%s/slaves/*", device, partition ? "/.." : "") >=
-	    PATH_MAX)
-		return;
-	if (layer == LAYERS_MAX || glob(pattern, 0, NULL, &below) != 0)
-		return;
-	for (size_t i = 0; i < below.gl_pathc; i++)
-		add_below(below.gl_pathv[i], layer + 1, maps);
-	globfree(&below);
+	/* btrfs reports an anonymous device number. */
+	if (major(mount->device) == 0 && device_node_resolve(root, mount->source, node, &status))
+		block_visit_lower(root, basename(node), add_if_map, &search);
+	else if (block_name_of(root, mount->device, name))
+		block_visit_lower(root, name, add_if_map, &search);
 }
 
 static bool is_within(const char *dir, const char *mount_point)
@@ -78,79 +60,49 @@ static bool is_within(const char *dir, const char *mount_point)
 	       (length == 1 || dir[length] == '/' || dir[length] == '\0');
 }
 
-/*
- * Find the sysfs directory of a mount's device. btrfs reports an anonymous device number (major 0),
- * so use the mount source instead.
- */
-static void device_sysfs_dir(const char *root, const struct mount *mount, char device[PATH_MAX])
-{
-	char node[PATH_MAX];
-	struct stat status;
-
-	snprintf(device, PATH_MAX, "%s/sys/dev/block/%u:%u", root, major(mount->device),
-		 minor(mount->device));
-	if (major(mount->device) == 0 && device_node_resolve(root, mount->source, node, &status))
-		snprintf(device, PATH_MAX, "%s/sys/class/block%s", root, strrchr(node, '/'));
-}
-
-static bool find_device(const char *root, const char *dir, char device[PATH_MAX])
+static void add_mount_of(const char *root, const char *path, struct system_maps *maps)
 {
 	cleanup(mounts_close) struct mounts mounts = mounts_open(root);
-	struct mount mount;
+	char source[PATH_MAX] = "";
+	struct mount mount, found = { .source = source };
 	size_t longest = 0;
 
 	while (mounts_next(&mounts, &mount))
-		if (strlen(mount.point) >= longest && is_within(dir, mount.point)) {
+		if (strlen(mount.point) >= longest && is_within(path, mount.point)) {
 			longest = strlen(mount.point);
-			device_sysfs_dir(root, &mount, device);
+			found.device = mount.device;
+			snprintf(source, sizeof(source), "%s", mount.source);
 		}
-	return longest > 0;
+	add_below(root, &found, maps);
 }
 
 void system_maps_add(const char *root, const char *dir, struct system_maps *maps)
 {
 	cleanup(freep) char *real = *root ? NULL : realpath(dir, NULL);
-	char device[PATH_MAX];
 
-	if (find_device(root, real ? real : dir, device))
-		add_below(device, 0, maps);
+	add_mount_of(root, real ?: dir, maps);
 }
 
 /* A line of /proc/swaps is "/dev/dm-1 partition …" or "/srv/swap file …". */
 void system_maps_add_swap(const char *root, struct system_maps *maps)
 {
-	cleanup(fclosep) FILE *file = open_file("%s/proc/swaps", root);
-	char name[256], type[16], device[PATH_MAX];
+	cleanup(fclosep) FILE *file = NULL;
+	char path[PATH_MAX], name[256], type[16];
 
-	while (file && fscanf(file, "%255s %15s%*[^\n]", name, type) == 2) {
-		if (strcmp(type, "file") == 0 && find_device(root, name, device)) {
-			add_below(device, 0, maps);
-		} else if (strcmp(type, "partition") == 0) {
-			device_sysfs_dir(root, &(struct mount){ .source = name }, device);
-			add_below(device, 0, maps);
-		}
-	}
+	snprintf(path, sizeof(path), "%s/proc/swaps", root);
+	file = fopen(path, "re");
+	while (file && fscanf(file, "%255s %15s%*[^\n]", name, type) == 2)
+		if (strcmp(type, "file") == 0)
+			add_mount_of(root, name, maps);
+		else if (strcmp(type, "partition") == 0)
+			add_below(root, &(struct mount){ .source = name }, maps);
 }
 
 bool system_has_dm_device(const char *name, const char *except)
 {
-	glob_t files = { 0 };
-	bool found = false;
-	char ignored[64];
-
-	snprintf(ignored, sizeof(ignored), "/sys/block/%s/dm/name", except);
-	glob("/sys/block/dm-*/dm/name", GLOB_NOSORT, NULL, &files);
-	for (size_t i = 0; i < files.gl_pathc && !found; i++) {
-		FILE *file = open_file("%s", files.gl_pathv[i]);
-		char line[PLANE_NAME_MAX + 1] = "";
-
-		if (!file)
-			continue;
-		if (fgets(line, sizeof(line), file))
-			line[strcspn(line, "\n")] = '\0';
-		found = strcmp(line, name) == 0 && strcmp(files.gl_pathv[i], ignored) != 0;
-		fclose(file);
-	}
-	globfree(&files);
-	return found;
+	files_each(dir, files_find("/sys/block/dm-*"))
+		if (strcmp(basename(dir), except) != 0 &&
+		    strcmp(file_line("%s/dm/name", dir).text, name) == 0)
+			return true;
+	return false;
 }

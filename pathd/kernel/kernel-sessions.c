@@ -14,7 +14,7 @@
 #include "base/array.h"
 #include "util/log.h"
 #include "util/memory.h"
-#include "util/text-file.h"
+#include "host/iscsi-sessions.h"
 
 /* ---- session table ---- */
 
@@ -284,16 +284,14 @@ bool kernel_session_sid(struct plane *plane, uint32_t session_id, uint32_t *sid)
 /* Each login sets ExpStatSN, and each response advances it, including those to a path's probe. */
 bool kernel_session_outage_id(struct plane *plane, uint32_t session_id, uint64_t *id)
 {
-	char path[96], text[16];
+	long long stat_sn;
 	uint32_t sid;
 
 	if (!kernel_session_sid(plane, session_id, &sid))
 		return false;
-	snprintf(path, sizeof(path), "/sys/class/iscsi_connection/connection%u:0/exp_statsn", sid);
-	if (text_file_line(AT_FDCWD, path, text, sizeof(text)) <= 0)
-		return false;
-	*id = (uint64_t)sid << 32 | (uint32_t)strtoul(text, NULL, 10);
-	return true;
+	stat_sn = file_number(kernel_connection_read("", sid, "exp_statsn"), -1);
+	*id = (uint64_t)sid << 32 | (uint32_t)stat_sn;
+	return stat_sn >= 0;
 }
 
 /* ---- logins through the kernel ---- */

@@ -29,7 +29,7 @@ static int check_disk(struct plane *plane, const struct kernel_session *session,
 		return code;
 	code = disks_check_free(plane->disks, disk.device, code == 0, since_ms, &writer);
 	if (code == -EBUSY && writer)
-		fault_set(fault, code, "%s is open for writing in %s", disk.name, writer);
+		fault_set(fault, code, "%s", writer);
 	else if (code == -EBUSY)
 		fault_set(fault, code,
 			  "%s is opened exclusively by a process, or mounted in another mount "

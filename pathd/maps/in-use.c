@@ -37,6 +37,11 @@ bool map_may_be_in_use(const struct map *map)
 	return map->users.count > 0 || map->users.refreshing;
 }
 
+bool map_removal_must_wait(const struct map *map)
+{
+	return map->users.count > 0 && !plane_traits(map->manager)->refuses_removal;
+}
+
 int map_error_in_use(const struct map *map, enum cause cause, const char *effect,
 		     struct fault *fault)
 {

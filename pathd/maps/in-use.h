@@ -15,6 +15,8 @@ void map_refresh_users(struct map *map);
 void map_set_users(struct map *map, uint32_t count);
 /** Returns whether the map has users, or their number is being determined. */
 bool map_may_be_in_use(const struct map *map);
+/** Returns whether the map has users, and the data plane would remove it anyway. */
+bool map_removal_must_wait(const struct map *map);
 /**
  * Sets @fault to -EBUSY for a map that may be in use, and returns that code.
  * @effect: why that matters, such as "would lose its last path"; may be NULL if it has users

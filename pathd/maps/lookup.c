@@ -69,7 +69,7 @@ const char *map_socket(const struct map *map, char path[MAP_SOCKET_SIZE])
 	const struct manager_setup *setup = &map->manager->setup;
 
 	path[0] = '\0';
-	if (map->published && !setup->plane_ops->host)
+	if (map->published && !plane_traits(map->manager)->has_block_devices)
 		snprintf(path, MAP_SOCKET_SIZE, "%s/nbd/%s.sock", setup->config->daemon.run_dir,
 			 map->record->stored.name);
 	return path;
@@ -248,7 +248,8 @@ bool path_has_no_logical_unit(const struct path *path)
 
 bool path_is_released(const struct path *path)
 {
-	return path->membership == PATH_RELEASED && path->nexus->manager->setup.plane_ops->host;
+	return path->membership == PATH_RELEASED &&
+	       plane_traits(path->nexus->manager)->has_block_devices;
 }
 
 bool map_is_awaited(const struct map *map)

@@ -133,17 +133,17 @@ static bool choose_read_only(const struct map *map)
 /* Many LUNs are meant to be read-only, so only a change under the map's users is a problem. */
 static void set_read_only(struct map *map, bool read_only)
 {
-	const bool in_engine = !map->manager->setup.plane_ops->host;
+	const bool is_export = !plane_traits(map->manager)->has_block_devices;
 
 	if (map->published && read_only && !map->lun.read_only) {
 		map_event(map, EVENT_LUN_WRITE_PROTECTED, MANAGER_EVENT_WARNING,
 			  "the LUN is write-protected, so the map is now read-only");
 		report_to_users(map, REPORT_WRITE_PROTECTED);
-		if (in_engine && map->users.count > 0)
+		if (is_export && map->users.count > 0)
 			condition_raise(&map->origin, CONDITION_WRITE_PROTECTED,
 					WRITE_PROTECTED_REASON);
 	}
-	if (!read_only || (in_engine && map->users.count == 0))
+	if (!read_only || (is_export && map->users.count == 0))
 		condition_clear(&map->origin, CONDITION_WRITE_PROTECTED);
 	if (map->published && !read_only && map->lun.read_only)
 		map_event(map, EVENT_LUN_WRITABLE, MANAGER_EVENT_NOTICE,

@@ -20,7 +20,7 @@ void path_find_remedy(const struct path *path, struct dsm_outcome *outcome)
 
 bool map_has_configured_selector(const struct map *map)
 {
-	return *map->config->plane.selector && map->manager->setup.plane_ops->host &&
+	return *map->config->plane.selector && plane_traits(map->manager)->has_path_selectors &&
 	       map_requested_policy(map).source != MANAGER_POLICY_MAP;
 }
 
@@ -28,7 +28,7 @@ const char *map_selector(const struct map *map)
 {
 	if (map_has_configured_selector(map))
 		return map->config->plane.selector;
-	if (map->manager->setup.plane_ops->host && map->plan.policy)
+	if (plane_traits(map->manager)->has_path_selectors && map->plan.policy)
 		return map->plan.policy->better_selector ?: "";
 	return "";
 }

@@ -93,7 +93,7 @@ void login_note_connected(const struct session *session)
 {
 	const struct manager *manager = session->nexus.manager;
 
-	if (!manager->setup.plane_ops->host)
+	if (!plane_traits(manager)->outlives_daemon)
 		run_state_set(manager->setup.run_state,
 			      notes_nexus_key(&session->nexus, "connected"), "");
 }

@@ -44,7 +44,7 @@ uint32_t session_portal_group(const struct session *session)
 
 bool session_kept_by_plane(const struct session *session)
 {
-	return session->nexus.manager->setup.plane_ops->host != NULL;
+	return plane_traits(session->nexus.manager)->outlives_daemon;
 }
 
 /* A data plane whose sessions outlive the daemon also keeps their writes in order. */

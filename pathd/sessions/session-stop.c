@@ -63,7 +63,7 @@ static void abandon_maps(const struct nexus *ending)
 	struct manager *manager = ending->manager;
 	const struct map_record *record;
 
-	if (!manager->setup.plane_ops->host || ending->wanted || !ending->ever_connected)
+	if (!plane_traits(manager)->outlives_daemon || ending->wanted || !ending->ever_connected)
 		return;
 	list_for_each(record, &manager->maps->records, node)
 		if (map_record_has_target(record, nexus_array_name(ending)) &&
@@ -189,10 +189,8 @@ void session_remove_after_drain(struct session *session)
  */
 bool session_can_cancel_removal(const struct session *session)
 {
-	const struct plane_host_ops *host = session->nexus.manager->setup.plane_ops->host;
-
 	return !session->nexus.wanted && session->nexus.number == 0 &&
-	       !(host && session->discarded);
+	       !(session_kept_by_plane(session) && session->discarded);
 }
 
 void session_cancel_removal(struct session *session)

@@ -144,7 +144,7 @@ struct conflict_monitor *conflict_monitor_new(struct manager *manager)
 {
 	struct conflict_monitor *conflict_monitor;
 
-	if (!manager->setup.check_conflicts || !manager->setup.plane_ops->host)
+	if (!manager->setup.check_conflicts || !plane_traits(manager)->has_block_devices)
 		return NULL;
 	conflict_monitor = memory_new(sizeof(*conflict_monitor));
 	conflict_monitor->manager = manager;

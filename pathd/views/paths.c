@@ -110,7 +110,7 @@ static struct json_object *put_stats(struct json_object *out, const struct path 
 	put_number(out, "bytes_read", stats.bytes_read);
 	put_number(out, "bytes_written", stats.bytes_written);
 	put_number(out, "waited_us", stats.waited_us);
-	if (path->map || !path->nexus->manager->setup.plane_ops->host) {
+	if (path->map || !plane_traits(path->nexus->manager)->samples_counters) {
 		put_number(out, "errors", stats.errors);
 		put_number(out, "retries", stats.retries);
 	} else if (path_is_plain_disk(path) && io_errors_are_counted(path->nexus->manager)) {

@@ -2,6 +2,7 @@
 #include "plain-disks.h"
 
 #include "base/cleanup.h"
+#include "host/block-stack.h"
 #include "host/disk-users.h"
 #include "maps/paths/paths.h"
 #include "util/timer.h"
@@ -34,12 +35,12 @@ void plain_disks_visit_unprobed(struct nexus *nexus, struct disk_uses *uses,
 
 	for (size_t i = 0; i < count; i++) {
 		const struct path path = { .nexus = nexus, .lun = luns[i] };
-		char device[32], dir[48], use[200];
+		char device[32], dir[48];
 
 		snprintf(dir, sizeof(dir), "/sys/block/%s", path_device(&path, device));
 		if (*device && !disk_is_path(dir) &&
 		    (was_written_directly(nexus, luns[i]) ||
-		     disk_find_user(uses, dir, use, sizeof(use))))
+		     disk_find_user(uses, device, DISK_USER_VISIBLE, NULL, 0)))
 			visit(owner, &path);
 	}
 }
@@ -52,7 +53,7 @@ static bool is_in_use(const struct path *path, struct disk_uses *uses)
 {
 	const struct manager *manager = path->nexus->manager;
 	struct plane_path_stats stats = { 0 };
-	char device[32], dir[48], use[200];
+	char device[32], dir[48];
 
 	snprintf(dir, sizeof(dir), "/sys/block/%s", path_device(path, device));
 	if (!*device || disk_is_path(dir))
@@ -60,7 +61,7 @@ static bool is_in_use(const struct path *path, struct disk_uses *uses)
 	manager->setup.plane_ops->host->lun_stats(manager->plane, path->nexus->id, path->lun,
 						  &stats);
 	return stats.inflight > 0 || condition_is_active(&path->origin, CONDITION_IO_FAILED) ||
-	       disk_find_user(uses, dir, use, sizeof(use));
+	       disk_find_user(uses, device, DISK_USER_VISIBLE, NULL, 0);
 }
 
 /*
@@ -95,7 +96,7 @@ void plain_disks_visit(const struct manager *manager,
 	const struct path *path;
 	struct nexus *nexus;
 
-	if (!manager->setup.plane_ops->host)
+	if (!plane_traits(manager)->has_block_devices)
 		return;
 	list_for_each(nexus, &manager->maps->nexuses, node) {
 		list_for_each(path, &nexus->paths, node)

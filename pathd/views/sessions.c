@@ -191,7 +191,7 @@ static struct json_object *describe_stats(struct nexus *nexus)
 	put_number(out, "pings", stats.pings);
 	put_number(out, "aborts", stats.aborts);
 	put_number(out, "digest_errors", stats.digest_errors);
-	if (nexus->manager->setup.plane_ops->host)
+	if (plane_traits(nexus->manager)->samples_counters)
 		put_number(out, "retransmissions", stats.retransmissions);
 	return out;
 }

@@ -7,7 +7,6 @@
 #include "pathd/scsi-cdb.h"
 #include "core/describe.h"
 #include "host/block-stack.h"
-#include "host/disk-users.h"
 #include "host/mounts.h"
 #include "maps/health/health.h"
 #include "maps/paths/paths.h"
@@ -53,14 +52,14 @@ static void add_mount_points(struct listing *listing)
 	struct mount mount;
 
 	while (mounts_next(&mounts, &mount)) {
-		if (!block_name_of(disk_of_mount("", &mount), device))
+		if (!block_name_of("", block_of_mount("", &mount), device))
 			continue;
 		mount_point_decode(&mount, listing->point);
 		utf8_clean(listing->point);
 		if (json_object_object_get(listing->mounts, device))
 			add_mount_point(listing, device);
 		else
-			block_visit_lower(device, add_mount_point, listing);
+			block_visit_lower("", device, add_mount_point, listing);
 	}
 }
 

@@ -58,9 +58,10 @@ recover() {
 	for node in "${losers[@]}"; do
 		on "$node" pr unfence
 		[ $? = 3 ] || { echo "node $node need not reboot"; return 1; }
-		# A node that is still busy with its unfence would lose the next round too.
-		on "$node" pr unfence --without-reboot && on "$node" pr verify || return
+		on "$node" pr unfence --without-reboot || return
 	done
+	# A node that is still busy with its unfence would lose the next round too.
+	for node in "${losers[@]}"; do on "$node" pr verify || return; done
 }
 run_races() { # NAME NODE…
 	local round

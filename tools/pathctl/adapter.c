@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "pathctl/cli/context.h"
-#include "pathctl/doctor/doctor.h"
+#include "host/files.h"
 #include "lib/json.h"
 #include "pathctl/cli/list.h"
 #include "pathctl/cli/table.h"
@@ -27,19 +27,13 @@ static const struct table adapter_table = {
 	},
 };
 
-/* If a driver has no value for an attribute, it fails the read or prints a null pointer. */
-static bool has_value(const char *text)
+static void add_attribute(struct json_object *row, const char *member, const char *host,
+			  const char *attribute)
 {
-	return *text && strcmp(text, "(null)") != 0 && strcmp(text, "<NULL>") != 0;
-}
+	const struct file_text line = file_line("%s/%s", host, attribute);
 
-static void add_attribute(const struct doctor *machine, struct json_object *row, const char *member,
-			  const char *host, const char *attribute)
-{
-	char text[256];
-
-	if (machine_read(machine, text, sizeof(text), "%s/%s", host, attribute) && has_value(text))
-		json_add_text(row, member, text);
+	if (*line.text)
+		json_add_text(row, member, line.text);
 }
 
 static struct json_object *add_row(struct json_object *rows, const char *name, const char *kind,
@@ -54,27 +48,26 @@ static struct json_object *add_row(struct json_object *rows, const char *name, c
 	return row;
 }
 
-static void add_host(struct doctor *machine, const char *host, void *rows)
+static void add_host(struct json_object *rows, const char *root, const char *host)
 {
+	const struct file_text driver = file_line("%s/sys/class/scsi_host/%s/proc_name", root,
+						  basename(host));
 	struct json_object *row;
-	char driver[64];
 
 	/* Skip the kernel's software initiators, which create one SCSI host per session. */
-	if (!machine_read(machine, driver, sizeof(driver), "/sys/class/scsi_host/%s/proc_name",
-			  last_component(host)) ||
-	    strcmp(driver, "iscsi_tcp") == 0 || strcmp(driver, "iscsi_iser") == 0)
+	if (!*driver.text || strcmp(driver.text, "iscsi_tcp") == 0 ||
+	    strcmp(driver.text, "iscsi_iser") == 0)
 		return;
-	row = add_row(rows, last_component(host), "offload", driver);
-	add_attribute(machine, row, "link", host, "port_state");
-	add_attribute(machine, row, "address", host, "ipaddress");
-	add_attribute(machine, row, "mac", host, "hwaddress");
-	add_attribute(machine, row, "initiator", host, "initiatorname");
+	row = add_row(rows, basename(host), "offload", driver.text);
+	add_attribute(row, "link", host, "port_state");
+	add_attribute(row, "address", host, "ipaddress");
+	add_attribute(row, "mac", host, "hwaddress");
+	add_attribute(row, "initiator", host, "initiatorname");
 }
 
 static enum status run_list(struct context *context, const struct arguments *arguments)
 {
-	const char *root = arguments_value(arguments, "root");
-	struct doctor machine = { .context = context, .root = root ? root : "" };
+	const char *root = arguments_value(arguments, "root") ?: "";
 	const enum status status = table_choose(context, arguments, &adapter_table);
 	struct json_object *reply;
 	struct json_object *rows;
@@ -85,9 +78,10 @@ static enum status run_list(struct context *context, const struct arguments *arg
 	rows = json_object_new_array();
 	json_object_object_add(reply, adapter_table.list, rows);
 	add_row(rows, "sw0", "software", "pathd");
-	if (machine_has(&machine, "/sys/class/iscsi_transport/iser"))
+	if (file_exists("%s/sys/class/iscsi_transport/iser", root))
 		add_row(rows, "iser", "rdma", "ib_iser");
-	machine_each(&machine, "/sys/class/iscsi_host/host*", add_host, rows);
+	files_each(host, files_find("%s/sys/class/iscsi_host/host*", root))
+		add_host(rows, root, host);
 	print_list(context, arguments, &adapter_table, reply);
 	json_object_put(reply);
 	return STATUS_DONE;

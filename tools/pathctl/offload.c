@@ -115,13 +115,12 @@ static void log_in_to_flash_entry(void *owner, const struct flash_target *flash)
 /* open-iscsi identifies the port of an HBA by its MAC address. It must not log in over TCP. */
 static bool uses_adapter(const struct record *node, const char *adapter)
 {
-	cleanup(freep) char *mac = machine_line("/sys/class/iscsi_host/%s/hwaddress",
-						adapter ?: "");
+	const struct file_text mac = file_line("/sys/class/iscsi_host/%s/hwaddress", adapter ?: "");
 
 	if (strcmp(record_get(node, "iface.transport_name"), "tcp") == 0)
 		return false;
 	return !adapter || strcmp(record_get(node, "iface.iscsi_ifacename"), adapter) == 0 ||
-	       (*mac && strcasecmp(record_get(node, "iface.hwaddress"), mac) == 0);
+	       (*mac.text && strcasecmp(record_get(node, "iface.hwaddress"), mac.text) == 0);
 }
 
 /* Returns whether @login selects @node, whose portal is written to @portal. */

@@ -4,11 +4,9 @@
 #include <json-c/json.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/cleanup.h"
 #include "host/block-stack.h"
-#include "host/disk-users.h"
 #include "host/mounts.h"
 
 #include "pathctl/cli/context.h"
@@ -26,13 +24,13 @@ static void add_volume(void *owner, const char *device)
 {
 	struct json_object *volumes = owner;
 	const size_t count = json_object_array_length(volumes);
-	char dir[48], link[56], text[132], name[VOLUME_NAME_SIZE];
+	char dir[48], name[VOLUME_NAME_SIZE];
 
 	snprintf(dir, sizeof(dir), "/sys/block/%.32s", device);
-	snprintf(link, sizeof(link), "%s/device", dir);
-	if (disk_read_map_name(dir, text, sizeof(text)))
-		snprintf(name, sizeof(name), "/dev/mapper/%s", text);
-	else if (access(link, F_OK) == 0 && !(count > 0 && disk_is_path(dir)))
+	if (*block_map_wwid(dir).text)
+		snprintf(name, sizeof(name), "/dev/mapper/%.131s",
+			 file_line("%s/dm/name", dir).text);
+	else if (file_exists("%s/device", dir) && !(count > 0 && disk_is_path(dir)))
 		snprintf(name, sizeof(name), "/dev/%.32s", device);
 	else
 		return;
@@ -57,7 +55,7 @@ static bool find_mount(const char *word, dev_t *device)
 	while (mounts_next(&mounts, &mount))
 		if (strncmp(mount_point_decode(&mount, point), word, length) == 0 &&
 		    point[length] == '\0') {
-			*device = disk_of_mount("", &mount);
+			*device = block_of_mount("", &mount);
 			found = true;
 		}
 	return found;
@@ -86,8 +84,8 @@ struct json_object *volume_names_list(struct context *context, const char *word)
 	dev_t number;
 
 	if (*word == '/' && (find_mount(word, &number) || find_node(word, &number))) {
-		if (block_name_of(number, device))
-			block_visit_lower(device, add_volume, volumes);
+		if (block_name_of("", number, device))
+			block_visit_lower("", device, add_volume, volumes);
 	} else if (may_name_map(word)) {
 		json_object_array_add(volumes, json_object_new_string(word));
 	} else {

@@ -147,7 +147,7 @@ void reconcile_cancel_logins(struct reconcile_run *run)
 		struct session *session = session_at_slot(record->target, record->slot);
 
 		if (session && is_surplus(record) && login_has_succeeded(session) &&
-		    !run->manager->setup.plane_ops->host)
+		    !plane_traits(run->manager)->outlives_daemon)
 			record->clients_due_ms = manager_now_ms(run->manager) + RECONNECT_MS;
 		if (!session || !goes_without_reload(record) || login_has_succeeded(session) ||
 		    session_kept_by_plane(session) || session->drain ||

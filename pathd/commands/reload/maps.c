@@ -128,7 +128,7 @@ void reconcile_exclude_maps(struct reconcile_run *run)
 		if (!is_surplus(map, map->record->declared))
 			continue;
 		/* In the background, only the kernel's count is repeated while the map is open. */
-		if (!run->command && manager->setup.plane_ops->host && map->published)
+		if (!run->command && plane_traits(manager)->has_block_devices && map->published)
 			map_refresh_users(map);
 		if (run->command || was_unused)
 			exclude_map(run, map);

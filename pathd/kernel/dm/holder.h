@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Find out what is using a block device. Reads /sys and /proc, and may block briefly. */
+/* Applies host/disk-users.h to device numbers and to stacks of device-mapper devices. */
 #pragma once
 
 #include <stddef.h>
@@ -38,17 +38,10 @@ bool holder_is_gone(dev_t device);
 bool holder_is_other_disk(dev_t device, uint64_t sequence);
 
 /**
- * holder_visit_maps - call @visit with the UUID of each device-mapper device that uses @device.
- *
- * The UUID is "" for a holder that has none.
- */
-void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid), void *owner);
-
-/**
  * holder_find_map - find the first device-mapper holder of @device whose UUID @matches accepts.
  * @text: receives the holder, as in "sdb is used by dm-0 (vg-root)"; unchanged if none matches
  *
- * Returns whether there is such a holder.
+ * The UUID is "" for a holder that has none. Returns whether there is such a holder.
  */
 bool holder_find_map(dev_t device, bool (*matches)(void *owner, const char *uuid), void *owner,
 		     char *text, size_t size);

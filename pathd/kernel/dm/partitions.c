@@ -14,8 +14,8 @@
 #include "device.h"
 #include "holder.h"
 
-/* The UUID of a partition is "partN-" followed by the UUID of the map. */
-static void note_partition(void *owner, const char *uuid)
+/* The UUID of a partition is "partN-" followed by the UUID of the map. Never ends the search. */
+static bool note_partition(void *owner, const char *uuid)
 {
 	struct partitions *partitions = owner;
 	unsigned int number;
@@ -23,8 +23,9 @@ static void note_partition(void *owner, const char *uuid)
 
 	if (sscanf(uuid, "part%4u-%n", &number, &length) != 1 || length == 0 ||
 	    strcmp(uuid + length, partitions->map_uuid) != 0 || partitions->count == PARTITIONS_MAX)
-		return;
+		return false;
 	snprintf(partitions->uuids[partitions->count++], DM_UUID_MAX, "%s", uuid);
+	return false;
 }
 
 void partitions_find(struct partitions *partitions, const char *map_uuid,
@@ -33,7 +34,7 @@ void partitions_find(struct partitions *partitions, const char *map_uuid,
 	partitions->map_uuid = map_uuid;
 	partitions->count = 0;
 	if (device->open_count > 0)
-		holder_visit_maps(device->device, note_partition, partitions);
+		holder_find_map(device->device, note_partition, partitions, NULL, 0);
 }
 
 uint32_t partitions_count_users(const char *map_uuid, const struct device *device)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "sysfs.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <net/if.h>
@@ -13,65 +12,51 @@
 
 #include "util/shortage.h"
 #include "host/interface.h"
-#include "host/session-mark.h"
+#include "host/iscsi-sessions.h"
 #include "util/text-file.h"
 #include "parameters.h"
 
-#define SESSIONS "/sys/class/iscsi_session"
-#define CONNECTIONS "/sys/class/iscsi_connection"
 #define PATH_SIZE 128
 
-static int read_session(uint32_t sid, const char *name, char *text, size_t size)
+static bool session_is(uint32_t sid, const char *name, const char *value)
 {
-	char path[PATH_SIZE];
-
-	snprintf(path, sizeof(path), SESSIONS "/session%u/%s", sid, name);
-	return text_file_line(AT_FDCWD, path, text, size);
-}
-
-static int read_connection(uint32_t sid, const char *name, char *text, size_t size)
-{
-	char path[PATH_SIZE];
-
-	snprintf(path, sizeof(path), CONNECTIONS "/connection%u:0/%s", sid, name);
-	return text_file_line(AT_FDCWD, path, text, size);
+	return strcmp(kernel_session_read("", sid, name).text, value) == 0;
 }
 
 static uint32_t session_number(uint32_t sid, const char *name)
 {
-	char text[32];
-
-	return read_session(sid, name, text, sizeof(text)) < 0 ? 0
-							       : (uint32_t)strtoul(text, NULL, 10);
+	return (uint32_t)file_number(kernel_session_read("", sid, name), 0);
 }
 
 static uint32_t connection_number(uint32_t sid, const char *name)
 {
-	char text[32];
-
-	return read_connection(sid, name, text, sizeof(text)) < 0
-		       ? 0
-		       : (uint32_t)strtoul(text, NULL, 10);
+	return (uint32_t)file_number(kernel_connection_read("", sid, name), 0);
 }
 
 static enum sysfs_session read_state(uint32_t sid)
 {
-	char session[32], connection[32], target[32];
+	const struct file_text session = kernel_session_read("", sid, "state");
+	struct file_text target, connection;
 
-	if (read_session(sid, "state", session, sizeof(session)) < 0)
+	if (!*session.text)
 		return SYSFS_SESSION_NONE;
-	/*
-	 * target_state exists in Linux 6.2 and some 6.1 kernels. Older ones do not expose this
-	 * state.
-	 */
-	if (read_session(sid, "target_state", target, sizeof(target)) >= 0 &&
-	    (strcmp(target, "UNBOUND") == 0 || strcmp(target, "UNBINDING") == 0))
+	/* target_state exists in Linux 6.2 and some 6.1 kernels. */
+	target = kernel_session_read("", sid, "target_state");
+	if (strcmp(target.text, "UNBOUND") == 0 || strcmp(target.text, "UNBINDING") == 0)
 		return SYSFS_SESSION_UNBINDING;
-	if (read_connection(sid, "state", connection, sizeof(connection)) < 0)
+	connection = kernel_connection_read("", sid, "state");
+	if (!*connection.text)
 		return SYSFS_SESSION_NO_CONNECTION;
-	if (strcmp(session, "LOGGED_IN") == 0 && strcmp(connection, "up") == 0)
+	if (strcmp(session.text, "LOGGED_IN") == 0 && strcmp(connection.text, "up") == 0)
 		return SYSFS_SESSION_LOGGED_IN;
 	return SYSFS_SESSION_WAITING;
+}
+
+static bool holds_io(uint32_t sid)
+{
+	const struct file_text state = kernel_session_read("", sid, "state");
+
+	return *state.text && strcmp(state.text, "FREE") != 0;
 }
 
 enum sysfs_session sysfs_session_state(uint32_t sid)
@@ -85,44 +70,20 @@ enum sysfs_session sysfs_session_state(uint32_t sid)
 bool sysfs_release_is_pending(uint32_t sid)
 {
 	const unsigned int failures = shortage_failures();
-	char timeout[32], state[32];
 
-	return (read_session(sid, "recovery_tmo", timeout, sizeof(timeout)) >= 0 &&
-		strcmp(timeout, "0") == 0 &&
-		read_session(sid, "state", state, sizeof(state)) >= 0 &&
-		strcmp(state, "FREE") != 0) ||
+	return (session_is(sid, "recovery_tmo", "0") && holds_io(sid)) ||
 	       shortage_failures() != failures;
 }
 
 void sysfs_visit_sessions(void (*visit)(void *owner, uint32_t sid), void *owner)
 {
-	DIR *directory = SHORTAGE_RETRY(NULL, opendir(SESSIONS));
-	const struct dirent *entry;
-
-	while (directory && (entry = readdir(directory))) {
-		unsigned int sid;
-
-		if (sscanf(entry->d_name, "session%u", &sid) == 1)
-			visit(owner, sid);
-	}
-	if (directory)
-		closedir(directory);
+	kernel_sessions_each(sid, "")
+		visit(owner, sid);
 }
 
-/* Parse the host number from the link target: …/hostH/sessionS/iscsi_session/sessionS. */
 bool sysfs_find_host(uint32_t sid, uint32_t *host)
 {
-	char path[PATH_SIZE], link[512];
-	const char *at;
-	ssize_t length;
-
-	snprintf(path, sizeof(path), SESSIONS "/session%u", sid);
-	length = readlink(path, link, sizeof(link) - 1);
-	if (length < 0)
-		return false;
-	link[length] = '\0';
-	at = strstr(link, "/host");
-	return at && sscanf(at, "/host%u/", host) == 1;
+	return kernel_session_host("", sid, host);
 }
 
 /*
@@ -131,35 +92,20 @@ bool sysfs_find_host(uint32_t sid, uint32_t *host)
  */
 static void read_creator(uint32_t sid, struct sysfs_details *out)
 {
-	char text[32];
-	bool has_exited;
-	long pid;
+	const struct file_text creator = kernel_session_read("", sid, "creator");
+	const long long pid = file_number(creator, 0);
 
-	if (read_session(sid, "creator", text, sizeof(text)) < 0)
-		return;
-	pid = strtol(text, NULL, 10);
-	out->has_creator = pid != -1;
-	has_exited = pid > 0 && kill((pid_t)pid, 0) < 0 && errno == ESRCH;
-	out->orphan = pid < 0 || has_exited;
+	out->has_creator = *creator.text && pid != -1;
+	out->orphan = pid < 0 || (pid > 0 && kill((pid_t)pid, 0) < 0 && errno == ESRCH);
 }
 
 /* Hardware initiators have sessions too; returns false for those. */
-static bool find_transport(uint32_t host, enum netlink_transport *out)
+static bool find_transport(uint32_t sid, enum netlink_transport *out)
 {
-	char path[PATH_SIZE], text[32];
+	const struct file_text driver = kernel_session_driver("", sid);
 
-	snprintf(path, sizeof(path), "/sys/class/scsi_host/host%u/proc_name", host);
-	text_file_line(AT_FDCWD, path, text, sizeof(text));
-	*out = strcmp(text, "iscsi_iser") == 0 ? NETLINK_ISER : NETLINK_TCP;
-	return *out == NETLINK_ISER || strcmp(text, "iscsi_tcp") == 0;
-}
-
-/* The kernel prints "(null)" for an attribute that was never set. */
-static bool has_text(uint32_t sid, const char *name)
-{
-	char text[256];
-
-	return read_session(sid, name, text, sizeof(text)) > 0 && strcmp(text, "(null)") != 0;
+	*out = strcmp(driver.text, "iser") == 0 ? NETLINK_ISER : NETLINK_TCP;
+	return *out == NETLINK_ISER || strcmp(driver.text, "tcp") == 0;
 }
 
 /*
@@ -177,45 +123,31 @@ static struct iscsi_isid open_iscsi_isid(uint32_t sid)
  * Read the interface to which iscsid bound the session. iscsid stores it in the netdev or the
  * hwaddress attribute of the host. Both are empty or "(null)" for an unbound session.
  */
-static void read_interface(uint32_t host, char from[PLANE_INTERFACE_SIZE])
+static void read_interface(uint32_t sid, char from[PLANE_INTERFACE_SIZE])
 {
-	char path[PATH_SIZE], name[IF_NAMESIZE], mac[64];
+	const struct file_text mac = kernel_session_read_host("", sid, "hwaddress");
+	const struct file_text name = kernel_session_read_host("", sid, "netdev");
 
-	snprintf(path, sizeof(path), "/sys/class/iscsi_host/host%u/hwaddress", host);
-	if (text_file_line(AT_FDCWD, path, mac, sizeof(mac)) > 0 && strchr(mac, ':'))
-		interface_find_mac("", mac, from);
-	snprintf(path, sizeof(path), "/sys/class/iscsi_host/host%u/netdev", host);
-	if (text_file_line(AT_FDCWD, path, name, sizeof(name)) <= 0 || strchr(name, '/'))
-		return;
-	snprintf(path, sizeof(path), "/sys/class/net/%s/ifindex", name);
-	if (access(path, F_OK) == 0)
-		strcpy(from, name);
+	if (strchr(mac.text, ':'))
+		interface_find_mac("", mac.text, from);
+	if (!strchr(name.text, '/') && file_exists("/sys/class/net/%s/ifindex", name.text))
+		snprintf(from, IF_NAMESIZE, "%.15s", name.text);
 }
 
-static void read_names(uint32_t sid, uint32_t host, struct plane_found *found)
+static void read_names(uint32_t sid, struct plane_found *found)
 {
 	struct plane_session_names *names = &found->names;
 	struct netlink_session_mark mark;
-	char text[ISCSI_HOST_SIZE], dir[PATH_SIZE];
 
-	snprintf(dir, sizeof(dir), "/sys/class/iscsi_session/session%u", sid);
-	read_session(sid, "initiatorname", names->initiator_name, sizeof(names->initiator_name));
-	if (has_text(sid, "targetname"))
-		read_session(sid, "targetname", names->target_name, sizeof(names->target_name));
-	read_connection(sid, "persistent_address", names->address.host,
-			sizeof(names->address.host));
-	names->address.port = (uint16_t)connection_number(sid, "persistent_port");
-	if (read_session(sid, "tpgt", text, sizeof(text)) > 0 && text[0] != '-') {
-		names->address.has_tag = true;
-		names->address.tag = (uint16_t)strtoul(text, NULL, 10);
-	}
-	read_session(sid, "ifacename", names->iface_name, sizeof(names->iface_name));
-	if (!session_mark_read(dir, text, sizeof(text)) ||
-	    !netlink_session_mark_parse(text, &mark)) {
-		found->chap = has_text(sid, "username");
-		found->mutual_chap = found->chap && has_text(sid, "username_in");
+	FILE_TEXT_COPY(names->initiator_name, kernel_session_read("", sid, "initiatorname"));
+	FILE_TEXT_COPY(names->target_name, kernel_session_read("", sid, "targetname"));
+	FILE_TEXT_COPY(names->iface_name, kernel_session_read("", sid, "ifacename"));
+	names->address = kernel_session_portal("", sid);
+	if (!netlink_session_mark_parse(kernel_session_mark("", sid).text, &mark)) {
+		found->chap = !session_is(sid, "username", "");
+		found->mutual_chap = found->chap && !session_is(sid, "username_in", "");
 		found->negotiated.isid = open_iscsi_isid(sid);
-		read_interface(host, names->interface);
+		read_interface(sid, names->interface);
 		return;
 	}
 	found->owned = true;
@@ -251,26 +183,22 @@ static void read_negotiated(uint32_t sid, struct iscsi_negotiated *negotiated,
 
 uint32_t sysfs_read_recovery_timeout(uint32_t sid)
 {
-	char text[32];
+	const struct file_text timeout = kernel_session_read("", sid, "recovery_tmo");
 
-	if (read_session(sid, "recovery_tmo", text, sizeof(text)) < 0)
-		return 0;
-	return strcmp(text, "off") == 0 ? UINT32_MAX : (uint32_t)strtoul(text, NULL, 10);
+	return strcmp(timeout.text, "off") == 0 ? UINT32_MAX : (uint32_t)file_number(timeout, 0);
 }
 
 int sysfs_write_recovery_timeout(uint32_t sid, uint32_t timeout_s)
 {
 	char path[PATH_SIZE], text[16];
 
-	snprintf(path, sizeof(path), SESSIONS "/session%u/recovery_tmo", sid);
+	snprintf(path, sizeof(path), KERNEL_SESSION_DIR "/recovery_tmo", "", sid);
 	snprintf(text, sizeof(text), "%u", timeout_s);
 	return text_file_write(path, timeout_s == UINT32_MAX ? "off" : text);
 }
 
 int sysfs_describe(uint32_t sid, enum sysfs_session state, struct sysfs_details *out)
 {
-	char text[32];
-
 	*out = (struct sysfs_details){
 		.found = {
 			.key = sid,
@@ -279,23 +207,22 @@ int sysfs_describe(uint32_t sid, enum sysfs_session state, struct sysfs_details 
 			.running = state == SYSFS_SESSION_LOGGED_IN,
 		},
 	};
-	if (!sysfs_find_host(sid, &out->host) || !find_transport(out->host, &out->transport))
+	if (!sysfs_find_host(sid, &out->host) || !find_transport(sid, &out->transport))
 		return -ENOENT;
 	out->lacks_pings = !connection_number(sid, "recv_tmo") ||
 			   !connection_number(sid, "ping_tmo");
 	out->hold_s = sysfs_read_recovery_timeout(sid);
 	out->local_port = (uint16_t)connection_number(sid, "local_port");
-	read_connection(sid, "address", out->peer, sizeof(out->peer));
+	FILE_TEXT_COPY(out->peer, kernel_connection_read("", sid, "address"));
 	snprintf(out->found.peer_address, sizeof(out->found.peer_address), "%s", out->peer);
 	out->found.peer_port = (uint16_t)connection_number(sid, "port");
 	read_creator(sid, out);
-	read_names(sid, out->host, &out->found);
+	read_names(sid, &out->found);
 	read_negotiated(sid, &out->found.negotiated, &out->found.names.address);
 	out->found.negotiated.parameters.rdma = out->transport == NETLINK_ISER;
 	if (out->transport == NETLINK_ISER) /* only routing selects its interface */
 		out->found.names.interface[0] = '\0';
-	out->holds_io = read_session(sid, "state", text, sizeof(text)) > 0 &&
-			strcmp(text, "FREE") != 0;
+	out->holds_io = holds_io(sid);
 	return 0;
 }
 
@@ -311,7 +238,7 @@ int sysfs_open_stat_sn(uint32_t sid)
 {
 	char path[PATH_SIZE];
 
-	snprintf(path, sizeof(path), CONNECTIONS "/connection%u:0/exp_statsn", sid);
+	snprintf(path, sizeof(path), KERNEL_CONNECTION_DIR "/exp_statsn", "", sid);
 	return SHORTAGE_RETRY(-1, open(path, O_RDONLY | O_CLOEXEC));
 }
 

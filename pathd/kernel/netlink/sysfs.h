@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Read the kernel's iSCSI sessions from sysfs. These reads do not take the netlink lock, but they
+ * Interprets the sessions of host/iscsi-sessions.h. These reads do not take the netlink lock, but they
  * should still run only in the executor thread or during setup, except for those of host_busy.
  */
 #pragma once

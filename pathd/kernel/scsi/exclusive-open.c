@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 
 #include "disks-private.h"
+#include "host/block-stack.h"
 #include "host/disk-users.h"
 #include "util/memory.h"
 #include "util/timer.h"
@@ -23,7 +24,7 @@ struct exclusive_open_job {
 	bool opens;   /* try the O_EXCL open */
 	dev_t device; /* search for its writer; 0: do not */
 	bool has_exclusive_user;
-	char writer[OPENER_TEXT_SIZE];
+	char writer[DISK_WRITER_SIZE];
 };
 
 bool exclusive_open_is_busy(const struct disk_address *address)
@@ -31,15 +32,17 @@ bool exclusive_open_is_busy(const struct disk_address *address)
 	struct sysfs_device device;
 
 	return sysfs_read_device(address, &device) >= 0 && device.block != 0 &&
-	       disk_node_is_exclusive("", device.name);
+	       disk_find_user(NULL, device.name, DISK_USER_EXCLUSIVE, NULL, 0);
 }
 
 static void run_open(struct pool_job *pool_job)
 {
 	struct exclusive_open_job *job = container_of(pool_job, struct exclusive_open_job, job);
+	struct disk_uses uses = { .since_ms = job->requested_ms };
+	char name[32];
 
-	if (job->device != 0)
-		opener_find("", job->device, true, job->requested_ms, job->writer);
+	if (block_name_of("", job->device, name))
+		disk_find_user(&uses, name, DISK_USER_WRITER, job->writer, sizeof(job->writer));
 	job->has_exclusive_user = job->opens && exclusive_open_is_busy(&job->address);
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/array.h"
 #include "base/whole-file.h"
+#include "host/iscsi-sessions.h"
 #include "util/text-file.h"
 
 #define PATH_SIZE 320
@@ -27,22 +28,12 @@ static void attribute_path(const char *root, const char *name, const char *attri
 		 is_session(name) ? "iscsi_session" : "fc_remote_ports", name, attribute);
 }
 
-/* Returns false, with "" in @out, if the file is missing or the driver has never set it. */
-static bool read_text(const char *path, char *out, size_t size)
-{
-	text_file_line(AT_FDCWD, path, out, size);
-	if (strcmp(out, "(null)") == 0 || strcmp(out, "<NULL>") == 0)
-		out[0] = '\0';
-	return out[0] != '\0';
-}
-
-static bool read_attribute(const char *root, const char *name, const char *attribute, char *out,
-			   size_t size)
+static struct file_text read_attribute(const char *root, const char *name, const char *attribute)
 {
 	char path[PATH_SIZE];
 
 	attribute_path(root, name, attribute, path);
-	return read_text(path, out, size);
+	return file_line("%s", path);
 }
 
 /* ---- names ---- */
@@ -65,48 +56,22 @@ void remote_port_find(const char *root, const struct disk_port *target,
 		snprintf(name, REMOTE_PORT_NAME_SIZE, "%.*s", REMOTE_PORT_NAME_SIZE - 1, parent);
 }
 
-/* Reading "address" instead of "persistent_address" could wait for a reconnect. */
-static void read_portal(const char *root, const char *name, struct iscsi_address *out)
-{
-	static const char format[] = "%s/sys/class/iscsi_connection/connection%s:0/persistent_%s";
-	const char *sid = name + strlen("session");
-	char path[PATH_SIZE], text[32];
-
-	snprintf(path, sizeof(path), format, root, sid, "address");
-	read_text(path, out->host, sizeof(out->host));
-	snprintf(path, sizeof(path), format, root, sid, "port");
-	read_text(path, text, sizeof(text));
-	out->port = (uint16_t)strtoul(text, NULL, 10);
-	out->has_tag = read_attribute(root, name, "tpgt", text, sizeof(text)) && text[0] != '-';
-	out->tag = out->has_tag ? (uint16_t)strtoul(text, NULL, 10) : 0;
-}
-
 void remote_port_describe(const char *root, const char *name, struct disk_target *target)
 {
-	struct plane_session_names *names = &target->names;
-	char path[PATH_SIZE], user[256];
+	const uint32_t sid = kernel_session_in_path(name);
+	struct file_text driver;
 
-	if (!is_session(name))
+	if (sid == 0)
 		return;
-	snprintf(path, sizeof(path), "%s/sys/class/scsi_host/host%" PRIu32 "/proc_name", root,
-		 target->port.host);
-	if (!read_text(path, target->driver, sizeof(target->driver)))
-		strcpy(target->driver, "offload");
-	/* These are the names that open-iscsi uses. */
-	if (strcmp(target->driver, "iscsi_iser") == 0)
-		strcpy(target->driver, "iser");
-	else if (strcmp(target->driver, "iscsi_tcp") == 0)
-		strcpy(target->driver, "tcp");
-	target->chap = read_attribute(root, name, "username", user, sizeof(user));
-	target->mutual_chap = target->chap &&
-			      read_attribute(root, name, "username_in", user, sizeof(user));
-	read_attribute(root, name, "targetname", names->target_name, sizeof(names->target_name));
-	read_attribute(root, name, "initiatorname", names->initiator_name,
-		       sizeof(names->initiator_name));
-	read_portal(root, name, &names->address);
-	snprintf(path, sizeof(path), "%s/sys/class/iscsi_host/host%" PRIu32 "/netdev", root,
-		 target->port.host);
-	read_text(path, names->interface, sizeof(names->interface));
+	driver = kernel_session_driver(root, sid);
+	FILE_TEXT_COPY(target->driver, *driver.text ? driver : (struct file_text){ "offload" });
+	target->chap = *kernel_session_read(root, sid, "username").text;
+	target->mutual_chap = target->chap && *kernel_session_read(root, sid, "username_in").text;
+	FILE_TEXT_COPY(target->names.target_name, kernel_session_read(root, sid, "targetname"));
+	FILE_TEXT_COPY(target->names.initiator_name,
+		       kernel_session_read(root, sid, "initiatorname"));
+	FILE_TEXT_COPY(target->names.interface, kernel_session_read_host(root, sid, "netdev"));
+	target->names.address = kernel_session_portal(root, sid);
 }
 
 /* ---- state and timeouts ---- */
@@ -118,11 +83,11 @@ static const char *io_fail_attribute(const char *name)
 
 static bool read_seconds(const char *root, const char *name, const char *attribute, uint32_t *out)
 {
-	char text[32];
+	const struct file_text line = read_attribute(root, name, attribute);
 
-	if (!read_attribute(root, name, attribute, text, sizeof(text)))
+	if (!*line.text)
 		return false;
-	*out = strcmp(text, "off") == 0 ? OFF : (uint32_t)strtoul(text, NULL, 10);
+	*out = strcmp(line.text, "off") == 0 ? OFF : (uint32_t)file_number(line, 0);
 	return true;
 }
 
@@ -141,14 +106,14 @@ static bool read_values(const char *root, const char *name, struct values *out)
 
 void remote_port_read_status(const char *root, const char *name, struct disk_port_status *out)
 {
+	const struct file_text line = read_attribute(root, name,
+						     is_session(name) ? "state" : "port_state");
+	const char *state = line.text;
 	struct values values;
-	char state[32];
 
 	out->has_sid = sscanf(name, "session%" SCNu32, &out->sid) == 1;
 	/* A marginal Fibre Channel port still handles I/O. */
-	out->failed = read_attribute(root, name, is_session(name) ? "state" : "port_state", state,
-				     sizeof(state)) &&
-		      strcmp(state, "LOGGED_IN") != 0 && strcmp(state, "Online") != 0 &&
+	out->failed = *state && strcmp(state, "LOGGED_IN") != 0 && strcmp(state, "Online") != 0 &&
 		      strcmp(state, "Marginal") != 0;
 	read_values(root, name, &values);
 	out->hold_s = MIN_OF(values.io_fail_s, values.dev_loss_s);

@@ -16,6 +16,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "host/iscsi-sessions.h"
 #include "util/memory.h"
 #include "util/text-file.h"
 
@@ -98,17 +99,11 @@ void same_lun_free(struct disks *disks)
 /* Read the iSCSI target name of a disk. Returns false if it does not belong to an iSCSI session. */
 static bool read_target(dev_t device, char *out, size_t size)
 {
-	char link[64], link_target[PATH_MAX];
-	const char *session;
-	unsigned int number;
-	ssize_t length;
+	const uint32_t sid = kernel_session_in_path(
+		file_link("/sys/dev/block/%u:%u", major(device), minor(device)).text);
 
-	snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(device), minor(device));
-	length = readlink(link, link_target, sizeof(link_target) - 1);
-	link_target[length > 0 ? length : 0] = '\0';
-	session = strstr(link_target, "/session");
-	return session && sscanf(session, "/session%u/", &number) == 1 &&
-	       sysfs_read_class(out, size, "iscsi_session/session%u/targetname", number);
+	return sid != 0 &&
+	       snprintf(out, size, "%s", kernel_session_read("", sid, "targetname").text) > 0;
 }
 
 /*

@@ -13,6 +13,7 @@
 #include <sys/sysmacros.h>
 
 #include "disks-private.h"
+#include "host/disk-users.h"
 #include "util/text-file.h"
 #include "waiter.h"
 
@@ -39,7 +40,7 @@ static bool may_have_been_written(const struct sysfs_device *disk)
 void disks_unbind_unused(dev_t device, uint64_t sequence)
 {
 	const unsigned int failures = shortage_failures();
-	char node[48], name[DISK_ADDRESS_SIZE], opener[OPENER_TEXT_SIZE];
+	char node[48], name[DISK_ADDRESS_SIZE];
 	cleanup(closep) int fd = -1;
 	struct disk_address address;
 	struct sysfs_device disk;
@@ -54,7 +55,7 @@ void disks_unbind_unused(dev_t device, uint64_t sequence)
 	fd = SHORTAGE_RETRY(-1, open(node, O_RDONLY | O_EXCL | O_NONBLOCK | O_CLOEXEC));
 	if (fd < 0 || fstat(fd, &status) < 0 || status.st_rdev != device)
 		return;
-	is_in_use = opener_find("", device, false, UINT64_MAX, opener) ||
+	is_in_use = disk_find_user(NULL, disk.name, DISK_USER_PROCESS, NULL, 0) ||
 		    may_have_been_written(&disk);
 	if (is_in_use || shortage_failures() != failures)
 		return;

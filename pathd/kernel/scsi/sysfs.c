@@ -14,7 +14,8 @@
 
 #include "base/array.h"
 #include "base/cleanup.h"
-#include "host/disk-users.h"
+#include "host/block-stack.h"
+#include "host/iscsi-sessions.h"
 #include "util/shortage.h"
 #include "util/text-file.h"
 #include "waiter.h"
@@ -216,10 +217,9 @@ bool sysfs_host_session(uint32_t host, char *out, size_t size)
 
 bool sysfs_session_logged_in(const char *session)
 {
-	char state[32];
+	const uint32_t sid = kernel_session_in_path(session);
 
-	return sysfs_read_class(state, sizeof(state), "iscsi_session/%s/state", session) &&
-	       strcmp(state, "LOGGED_IN") == 0;
+	return strcmp(kernel_session_read("", sid, "state").text, "LOGGED_IN") == 0;
 }
 
 static int write_file(const char *path, const char *value)

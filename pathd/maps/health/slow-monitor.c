@@ -246,8 +246,8 @@ static void ensure_test(struct slow_monitor *monitor, const struct map *map)
 /* Halfway between two samples of the kernel data plane, so that each of those is read once. */
 static uint64_t next_sample_ms(struct manager *manager)
 {
-	const uint32_t period_ms = manager->setup.plane_ops->host ? PLANE_SAMPLE_MS
-								  : ENGINE_SAMPLE_MS;
+	const uint32_t period_ms = plane_traits(manager)->samples_counters ? PLANE_SAMPLE_MS
+									   : ENGINE_SAMPLE_MS;
 
 	return next_multiple(manager_now_ms(manager) + period_ms / 2, period_ms) - period_ms / 2;
 }

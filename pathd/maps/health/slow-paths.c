@@ -15,7 +15,7 @@ bool path_is_slow(const struct path *path)
 bool map_skips_outliers(const struct map *map)
 {
 	return (map->plan.policy->flags & POLICY_SKIPS_OUTLIERS) &&
-	       !map->manager->setup.plane_ops->host;
+	       !plane_traits(map->manager)->has_path_selectors;
 }
 
 static void report_state(struct path *path, enum manager_event_level level,

@@ -455,7 +455,7 @@ void volume_reports_add(struct manager *manager, const struct volume_report *con
 		report->verdict = VERDICT_UNKNOWN;
 	}
 	snprintf(dir, sizeof(dir), "/sys/block/%s", content->device);
-	disk_read_number(dir, &number);
+	number = block_number(dir);
 	report->content = *content;
 	report->device_id = id;
 	report->device_number = number;

@@ -367,7 +367,7 @@ static int make_unique(struct manager *manager, const struct path *path, const c
 	uint32_t number = (uint32_t)hash_text(nexus_array_name(path->nexus));
 	int length;
 
-	if (!unique && manager->setup.plane_ops->host &&
+	if (!unique && plane_traits(manager)->outlives_daemon &&
 	    find_preexisting_wwid(manager, path, reported, wwid) && !has_record(manager, wwid))
 		return 0;
 	length = snprintf(wwid, STORE_WWID_SIZE, "%s", reported);

@@ -33,7 +33,7 @@ static void clear_list(struct disk_list *list)
 /* Returns false if the data plane has no disks, or the nexus is not iSCSI. */
 static bool list_disks(const struct nexus *nexus, struct disk_list *out)
 {
-	if (!nexus->manager->setup.plane_ops->host || nexus->kind != NEXUS_ISCSI)
+	if (!plane_traits(nexus->manager)->has_block_devices || nexus->kind != NEXUS_ISCSI)
 		return false;
 	out->count = nexus_read_luns(nexus, &out->luns);
 	return true;

@@ -506,7 +506,7 @@ void task_scan(struct nexus *nexus)
 	nexus->scan.task = task;
 	dsm_scan_init(&task->buffer->scan, NULL, task->luns, nexus->scan.capacity);
 	/* The kernel data plane itself sends the command to a LUN that exists. */
-	if (!nexus->manager->setup.plane_ops->host)
+	if (!plane_traits(nexus->manager)->sets_up_luns)
 		task->buffer->scan.last_lun = DSM_SCAN_LAST_LUN;
 	event.now_ms = manager_now_ms(nexus->manager);
 	step_scan(task, &event);

@@ -222,11 +222,11 @@ void task_probe(struct path *path)
 	task->path = path;
 	nexus->probes.running++;
 	config.management_luns = nexus->manager->setup.config->claim.management_luns;
-	config.without_limits = nexus->manager->setup.plane_ops->knows_limits;
+	config.without_limits = plane_traits(nexus->manager)->sets_up_luns;
 	/* The sd driver starts its disks, except on arrays where that would move the LUN. */
-	config.allow_start = !nexus->manager->setup.plane_ops->host;
+	config.allow_start = !plane_traits(nexus->manager)->sets_up_luns;
 	/* The engine sends flushes to such a LUN until it rejects one. */
-	config.tests_flush = nexus->manager->setup.plane_ops->host != NULL;
+	config.tests_flush = plane_traits(nexus->manager)->sets_up_luns;
 	dsm_probe_init(&task->buffer->probe, &config);
 	event.now_ms = manager_now_ms(nexus->manager);
 	step(task, &event);

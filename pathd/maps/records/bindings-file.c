@@ -91,7 +91,8 @@ void bindings_file_add(const struct map *map)
 	const struct manager_setup *setup = &map->manager->setup;
 	const struct map_record *record = map->record;
 	struct addition *addition;
-	const bool writes_file = setup->bindings_file && setup->plane_ops->host && !setup->early &&
+	const bool writes_file = setup->bindings_file &&
+				 plane_traits(map->manager)->has_block_devices && !setup->early &&
 				 !setup->config->daemon.coexist_with_multipathd;
 
 	if (!writes_file || has_imported_name(record) ||
@@ -99,8 +100,8 @@ void bindings_file_add(const struct map *map)
 		return;
 	addition = memory_new(sizeof(*addition));
 	addition->job = (struct pool_job){ .run = write_binding,
-					  .done = on_written,
-					  .queue = POOL_QUEUE_FILES };
+					   .done = on_written,
+					   .queue = POOL_QUEUE_FILES };
 	addition->path = setup->bindings_file;
 	addition->renamed = map->plan.renamed;
 	strcpy(addition->name, record->stored.name);

@@ -24,7 +24,7 @@ static bool is_long_unused(const struct path *path)
 {
 	const struct map *map = path ? path->map : NULL;
 
-	if (!map || !map->manager->setup.plane_ops->host)
+	if (!map || !plane_traits(map->manager)->has_path_selectors)
 		return false;
 	if (map->config->plane.allow_direct_use ||
 	    condition_is_active(&map->origin, CONDITION_USED_OUTSIDE_MAP))
@@ -112,7 +112,7 @@ static void crash_recovery_add_drain(struct manager *manager, const struct store
 
 void crash_recovery_start(struct manager *manager, const struct store_image *image)
 {
-	if (manager->setup.plane_ops->host ||
+	if (plane_traits(manager)->outlives_daemon ||
 	    manager->setup.config->session.reinstate_timeout_ms == 0 ||
 	    image->open_nexus_count == 0)
 		return;

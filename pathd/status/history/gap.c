@@ -101,7 +101,7 @@ static void add_volumes(struct gap *gap)
 
 static struct json_object *record_gap(struct manager *manager)
 {
-	const struct plane_host_ops *host = manager->setup.plane_ops->host;
+	const bool has_survived = plane_traits(manager)->outlives_daemon;
 	struct gap gap = { manager, record_json_new() };
 	char reason[REASON_SIZE] = "stopped unexpectedly, and ";
 	const struct problem diagnosis = {
@@ -114,9 +114,9 @@ static struct json_object *record_gap(struct manager *manager)
 	};
 
 	append(reason, "",
-	       host ? "did not observe the volumes until its restart"
-		    : "its exports were unavailable until its restart");
-	if (host && append_sessions(reason, manager) > 0)
+	       has_survived ? "did not observe the volumes until its restart"
+			    : "its exports were unavailable until its restart");
+	if (has_survived && append_sessions(reason, manager) > 0)
 		add_volumes(&gap);
 	record_add_past(gap.record, &diagnosis, run_state_previous_us(manager->setup.run_state));
 	return gap.record;

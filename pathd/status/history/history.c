@@ -146,7 +146,7 @@ static uint64_t count_completed(const struct map *map)
 	const struct plane_ops *ops = map->manager->setup.plane_ops;
 	struct plane_map_stats stats = { 0 };
 
-	if (!ops->host)
+	if (!ops->traits.samples_counters)
 		ops->map_stats(map->manager->plane, map->id, false, &stats);
 	return stats.ios;
 }

@@ -142,11 +142,15 @@ problems() {
 		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code) \(.io) \(.map_count + .disk_count)" +
 		if .manual then " manual" else "" end] | sort | join(", ")'
 }
-incidents_since() { # MICROSECONDS: prints the lines of each incident
-	ctl history --json | jq -r --argjson since "$1" '.incidents[] | select(.start_us >= $since) | '"$not_cable"' |
-		[(.problems // [.])[] | select(.transient | not) |
-		"\(.kind) \(.object | sub(":3260$"; "")) \(.cause // .event // .code)" +
-		if .end_us then "" else " open" end] | sort | join(", ")'
+# Prints the lines of each incident. An array or a map recovers in steps, so it omits further lines with a cause of
+# EXPECTED, and paths that are marginal after their failures.
+incidents_since() { # MICROSECONDS EXPECTED
+	ctl history --json | jq -r --argjson since "$1" --arg expected ", $2, " '.incidents[] | select(.start_us >= $since) | '"$not_cable"' |
+		[(.problems // [.])[] | select(.transient | not) | "\(.cause // .event // .code)" as $cause |
+		("\(.kind) \(.object | sub(":3260$"; "")) \($cause)" + if .end_us then "" else " open" end) as $line |
+		select(($expected | contains(", \($line), ")) or
+			(($cause == "path-marginal" or ($expected | contains(" \($cause), "))) and .kind != "interface" and .end_us | not)) |
+		$line] | sort | join(", ")'
 }
 are_problems() { found=$(problems) && [ "$found" = "$1" ] || { echo "found: $found"; return 1; }; } # EXPECTED
 # Polls slowly, because virtual time advances only while the guest is idle.
@@ -164,9 +168,10 @@ remain() { # EXPECTED: for longer than two login timeouts
 	done
 }
 # EXPECTED has the kind, object, cause, effect on I/O and number of volumes of each problem.
-# EARLIER is a problem that the status may show before it has the cause, and so is a further line of the incident.
+# EARLIER is a problem that the status shows before it has the cause.
 row() { # FAULT EXPECTED [EARLIER]
-	local began_us=${EPOCHREALTIME/./}
+	local began_us=${EPOCHREALTIME/./} lines
+	lines=$(sed -E 's/ [a-z]+ [0-9]+( manual)?(,|$)/\2/g' <<<"$2")${3:+, $3}
 	select_row "$1" || return 0
 	! is_variant deep || start_deep_queue "$1" "$(device_of 11)" mixed
 	"fault_$1" on >&2
@@ -179,7 +184,7 @@ row() { # FAULT EXPECTED [EARLIER]
 	nap 95 # the incidents are closed, so the next fault does not continue them
 	ctl history --since 10min >&2
 	equals "$1: the history has one incident with these problems, which is no longer open" \
-		"$(incidents_since "$began_us" | sed -E "${3:+s/(, $3|$3, )//g}")" "$(sed -E 's/ [a-z]+ [0-9]+( manual)?(,|$)/\2/g' <<<"$2")"
+		"$(incidents_since "$began_us" "$lines")" "$lines"
 	check_cable "$1" || { plug_cable; nap 140; pull_cable; } # the next row gets a new incident
 }
 log_in_to_all() {
@@ -253,7 +258,7 @@ row switch "interface i2 timed-out continues 12"
 row firewall_drop "portal 10.0.1.3 timed-out continues 12"
 row firewall_reject "portal 10.0.1.3 connection-refused continues 12"
 row frozen "portal 10.0.2.3 target-unresponsive continues 12"
-row flapping "interface i2 carrier-flapping continues 12"
+row flapping "interface i2 carrier-flapping continues 12" "interface i2 no-carrier"
 row displaced "portal 10.0.2.2 closed-by-target continues 12"
 row portal_address "portal 10.0.2.3 timed-out continues 12"
 row portal_stopped "portal 10.0.2.3 connection-refused continues 12"

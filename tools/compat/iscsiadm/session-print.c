@@ -3,7 +3,6 @@
  * Prints sessions in the format of iscsiadm(8). Callers parse this output by spaces, tabs and line
  * numbers.
  */
-#include <glob.h>
 #include <json-c/json.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include "base/cleanup.h"
 
 #include "iface.h"
+#include "host/iscsi-sessions.h"
 #include "lib/json.h"
 #include "node.h"
 #include "session.h"
@@ -115,13 +115,14 @@ static void print_timeouts(FILE *out, const struct adm_session_item *item)
 		{ "LUN Reset Timeout", "lu_reset_tmo" },
 		{ "Abort Timeout", "abort_tmo" },
 	};
-	char text[ADM_SYSFS_TEXT_SIZE];
 
 	print_title(out, "Timeouts:", 9);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		print_line(out, rows[i].title,
 			   has(item->json, "sid")
-				   ? adm_sysfs_session(text, item->sid, rows[i].attribute)
+				   ? kernel_session_read(adm_root(), (uint32_t)item->sid,
+							 rows[i].attribute)
+					     .text
 				   : "");
 }
 
@@ -159,41 +160,29 @@ static void print_negotiated(FILE *out, struct json_object *agreed)
 /* @device is the sysfs directory of a SCSI device, whose name is HOST:CHANNEL:ID:LUN. */
 static void print_device(FILE *out, const char *device)
 {
-	char text[ADM_SYSFS_TEXT_SIZE];
-	char pattern[PATH_MAX];
 	unsigned int host, channel, id;
 	unsigned long long lun;
-	glob_t disks = { 0 };
 
 	if (sscanf(strrchr(device, '/'), "/%u:%u:%u:%llu", &host, &channel, &id, &lun) != 4)
 		return;
 	fprintf(out, "\t\tscsi%u Channel %02u Id %u Lun: %llu\n", host, channel, id, lun);
-	snprintf(pattern, sizeof(pattern), "%s/block/*", device);
-	if (glob(pattern, 0, NULL, &disks) == 0)
-		fprintf(out, "\t\t\tAttached scsi disk %s\t\tState: %s\n",
-			strrchr(disks.gl_pathv[0], '/') + 1,
-			adm_sysfs_read(text, "%s/state", device));
-	globfree(&disks);
+	files_each(disk, files_list("%s/block", device))
+		fprintf(out, "\t\t\tAttached scsi disk %s\t\tState: %s\n", disk,
+			file_line("%s/state", device).text);
 }
 
 static void print_disks(FILE *out, const struct adm_session_item *item)
 {
-	char text[ADM_SYSFS_TEXT_SIZE];
-	char pattern[PATH_MAX];
 	unsigned int host = 0;
-	glob_t devices = { 0 };
 
 	print_title(out, "Attached SCSI devices:", 24);
 	if (sscanf(text_of(item->json, "device"), "host%u", &host) != 1)
 		return;
 	fprintf(out, "\t\tHost Number: %u\tState: %s\n", host,
-		adm_sysfs_read(text, "%s/class/scsi_host/host%u/state", adm_sysfs(), host));
-	snprintf(pattern, sizeof(pattern), "%s/class/scsi_host/host%u/device/session*/target*/*:*",
-		 adm_sysfs(), host);
-	if (glob(pattern, 0, NULL, &devices) == 0)
-		for (size_t i = 0; i < devices.gl_pathc; i++)
-			print_device(out, devices.gl_pathv[i]);
-	globfree(&devices);
+		file_line("%s/sys/class/scsi_host/host%u/state", adm_root(), host).text);
+	files_each(device, files_find("%s/sys/class/scsi_host/host%u/device/session*/target*/*:*",
+				      adm_root(), host))
+		print_device(out, device);
 }
 
 static void print_session(const struct adm *adm, const struct adm_session_item *item, int level,

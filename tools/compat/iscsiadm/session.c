@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /* `iscsiadm -m session`, and logout and rescan of sessions. */
 #include <errno.h>
-#include <glob.h>
 #include <json-c/json.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 
 #include "daemon-call.h"
 #include "iface.h"
+#include "host/files.h"
 #include "lib/json.h"
 #include "lib/open-iscsi/original.h"
 #include "session.h"
@@ -180,7 +180,7 @@ static void scan_host(const struct adm_session_item *item)
 	if (!*host || number_of(item->json, "nexus") == 0 ||
 	    !(item->of_iscsid || has_manual_scan(item->json)))
 		return;
-	snprintf(path, sizeof(path), "%s/class/scsi_host/%s/scan", adm_sysfs(), host);
+	snprintf(path, sizeof(path), "%s/sys/class/scsi_host/%s/scan", adm_root(), host);
 	write_sysfs(path, "- - -\n");
 }
 
@@ -191,15 +191,11 @@ static void scan_host(const struct adm_session_item *item)
 static void read_sizes(const struct adm_session_item *item)
 {
 	const char *host = text_of(item->json, "device");
-	char pattern[PATH_MAX];
-	glob_t found = { 0 };
 
-	snprintf(pattern, sizeof(pattern),
-		 "%s/class/scsi_host/%s/device/session*/target*/*:*/rescan", adm_sysfs(), host);
-	if (*host && glob(pattern, 0, NULL, &found) == 0)
-		for (size_t i = 0; i < found.gl_pathc; i++)
-			write_sysfs(found.gl_pathv[i], "1\n");
-	globfree(&found);
+	files_each(rescan,
+		   files_find("%s/sys/class/scsi_host/%s/device/session*/target*/*:*/rescan",
+			      adm_root(), host))
+		write_sysfs(rescan, "1\n");
 }
 
 enum adm_status adm_sessions_rescan(const struct adm *adm, const struct adm_sessions *sessions)

@@ -4,11 +4,10 @@
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "host/block-stack.h"
 #include "host/disk-users.h"
-#include "host/openers.h"
 
 #include "check.h"
-#include "pathctl/import/machine.h"
 
 #define PAGE_BYTES 4096
 
@@ -35,57 +34,34 @@ static bool leads_to(const char *disk, const struct dsm_lun *lun)
 	return strcmp(identity.wwid, lun->identity.wwid) == 0;
 }
 
-/* @writing: ignore the processes that only read */
-static bool has_no_opener(struct target_check *check, const char *directory, bool writing)
+static bool is_idle(struct target_check *check, struct disk_uses *uses, const char *name)
 {
-	char opener[OPENER_TEXT_SIZE];
-	dev_t device;
-
-	if (disk_read_number(directory, &device) && opener_find("", device, writing, 0, opener))
-		return check_fail(check, "%s has %s open", opener, basename(directory));
-	return true;
-}
-
-static bool is_idle(struct target_check *check, struct disk_uses *uses, const char *directory)
-{
-	if (disk_find_user(uses, directory, check->error, sizeof(check->error)))
-		return false;
-	if (disk_node_is_exclusive("", basename(directory)))
-		return check_fail(check, "%s is open exclusively", basename(directory));
-	return has_no_opener(check, directory, false);
+	return !disk_find_user(uses, name,
+			       DISK_USER_VISIBLE | DISK_USER_EXCLUSIVE | DISK_USER_PROCESS,
+			       check->error, sizeof(check->error));
 }
 
 /* multipathd keeps the paths of a map open for its checks. */
-static bool is_idle_path(struct target_check *check, struct disk_uses *uses, const char *disk)
+static bool is_idle_path(struct target_check *check, struct disk_uses *uses, const char *name)
 {
-	cleanup(globfree) glob_t maps = machine_find("%s/holders/*", disk);
-
-	for (size_t i = 0; i < maps.gl_pathc; i++)
-		if (!is_idle(check, uses, maps.gl_pathv[i]))
+	files_each(map, files_list(BLOCK_DIR "/holders", "", name))
+		if (!is_idle(check, uses, map))
 			return false;
-	return has_no_opener(check, disk, true);
+	return !disk_find_user(uses, name, DISK_USER_WRITER, check->error, sizeof(check->error));
 }
 
 bool host_device_is_idle(struct target_check *check, const char *name)
 {
-	cleanup(disk_uses_clear) struct disk_uses uses = { 0 };
-	char directory[64];
-
-	snprintf(directory, sizeof(directory), "/sys/block/%s", name);
-	return is_idle(check, &uses, directory);
+	return is_idle(check, NULL, name);
 }
 
 bool host_disks_are_idle(struct target_check *check)
 {
-	cleanup(globfree) glob_t disks = machine_find("/sys/block/sd*");
 	cleanup(disk_uses_clear) struct disk_uses uses = { 0 };
 
-	for (size_t i = 0; i < disks.gl_pathc; i++) {
-		const char *disk = disks.gl_pathv[i];
-
+	files_each(disk, files_find("/sys/block/sd*"))
 		if (leads_to(disk, &check->lun) &&
-		    !(disk_is_path(disk) ? is_idle_path : is_idle)(check, &uses, disk))
+		    !(disk_is_path(disk) ? is_idle_path : is_idle)(check, &uses, basename(disk)))
 			return false;
-	}
 	return true;
 }

@@ -14,24 +14,15 @@
 
 #define MASK_ISCSID "`systemctl mask --now iscsid.socket iscsid.service`"
 
-static void add_map(struct doctor *doctor, const char *path, void *owner)
-{
-	char name[128];
-	char uuid[160];
-
-	if (machine_read(doctor, uuid, sizeof(uuid), "%s/dm/uuid", path) &&
-	    strncmp(uuid, "mpath-", 6) == 0 &&
-	    machine_read(doctor, name, sizeof(name), "%s/dm/name", path))
-		list_add(owner, 200, name);
-}
-
 static void report_multipathd(struct doctor *doctor, enum level level, const char *remedy,
 			      const char *consequence)
 {
 	char maps[200] = "";
 	char pid[32] = "";
 
-	machine_each(doctor, "/sys/block/dm-*", add_map, maps);
+	files_each(map, files_find("%s/sys/block/dm-*", doctor->root))
+		if (strncmp(file_line("%s/dm/uuid", map).text, "mpath-", 6) == 0)
+			list_add(maps, sizeof(maps), file_line("%s/dm/name", map).text);
 	if (doctor->conflict.multipathd_pid > 0)
 		snprintf(pid, sizeof(pid), " (pid %d)", doctor->conflict.multipathd_pid);
 	add_finding(doctor, level, "multipathd", remedy, "%s%s%s%s%s",
@@ -93,44 +84,28 @@ static void check_lvm(struct doctor *doctor)
 			    "duplicate volumes");
 }
 
-/* When iscsid starts, it logs in again on every session whose sysfs creator is not -1. */
-static void add_session_at_risk(struct doctor *doctor, const char *path, void *owner)
-{
-	if (is_pathd_session(doctor, path) && machine_number(doctor, -1, "%s/creator", path) != -1)
-		list_add(owner, 200, last_component(path));
-}
-
-static void add_driver(struct doctor *doctor, const char *host, void *owner)
-{
-	machine_read(doctor, owner, 64, "%s/proc_name", host);
-}
-
 /* True for a session of iSER or an offload HBA. */
-static bool has_other_driver(struct doctor *doctor, const char *session)
+static bool has_other_driver(const struct doctor *doctor, uint32_t sid)
 {
-	char pattern[PATH_MAX];
-	char drivers[64] = "";
+	const struct file_text driver = kernel_session_driver(doctor->root, sid);
 
-	snprintf(pattern, sizeof(pattern), "%s/device/../scsi_host/*", session);
-	machine_each(doctor, pattern, add_driver, drivers);
-	return *drivers && strcmp(drivers, "iscsi_tcp") != 0;
-}
-
-/* A session that an HBA's firmware manages has the creator -1. `pathctl status` reports TCP sessions. */
-static void add_session_of_iscsid(struct doctor *doctor, const char *path, void *owner)
-{
-	if (has_other_driver(doctor, path) && !is_pathd_session(doctor, path) &&
-	    machine_number(doctor, -1, "%s/creator", path) != -1)
-		list_add(owner, 200, last_component(path));
+	return *driver.text && strcmp(driver.text, "tcp") != 0;
 }
 
 static void check_iscsid(struct doctor *doctor)
 {
-	char at_risk[200] = "";
-	char dependent[200] = "";
+	char at_risk[200] = "", dependent[200] = "", name[32];
 
-	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session_at_risk, at_risk);
-	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session_of_iscsid, dependent);
+	kernel_sessions_each(sid, doctor->root) {
+		/* When iscsid starts, it logs in again on every session that has a creator. */
+		if (kernel_session_creator(doctor->root, sid) == -1)
+			continue;
+		snprintf(name, sizeof(name), "session%u", sid);
+		if (is_pathd_session(doctor, sid))
+			list_add(at_risk, sizeof(at_risk), name);
+		else if (has_other_driver(doctor, sid)) /* `pathctl status` reports TCP sessions */
+			list_add(dependent, sizeof(dependent), name);
+	}
 	if (doctor->conflict.iscsid != CONFLICT_RUNNING && *dependent)
 		add_finding(doctor, LEVEL_PROBLEM, "iscsid",
 			    "`systemctl unmask iscsid.service`, then `systemctl enable --now "
@@ -168,30 +143,20 @@ static void check_open_iscsi(struct doctor *doctor)
 			    conflicts[1].text);
 }
 
-static void add_unless_masked(struct doctor *doctor, const char *path, void *owner)
+/* systemd masks a unit with a symlink to /dev/null under the unit's name. */
+static bool is_masked(const struct doctor *doctor, const char *unit)
 {
-	char masked[PATH_MAX];
-	char target[64];
-	ssize_t length;
-
-	/* systemd masks a unit with a symlink to /dev/null under the unit's name. */
-	if (!machine_path(doctor, masked, sizeof(masked), "/etc/systemd/system/%s",
-			  last_component(path)))
-		return;
-	length = readlink(masked, target, sizeof(target) - 1);
-	if (length > 0) {
-		target[length] = '\0';
-		if (strcmp(target, "/dev/null") == 0)
-			return;
-	}
-	list_add(owner, 200, last_component(path));
+	return strcmp(file_link("%s/etc/systemd/system/%s", doctor->root, unit).text,
+		      "/dev/null") == 0;
 }
 
 static void check_next_boot(struct doctor *doctor)
 {
 	char names[200] = "";
 
-	machine_each(doctor, "/etc/systemd/system/*.wants/multipathd.s*", add_unless_masked, names);
+	files_each(unit, files_find("%s/etc/systemd/system/*.wants/multipathd.s*", doctor->root))
+		if (!is_masked(doctor, basename(unit)))
+			list_add(names, sizeof(names), basename(unit));
 	if (*names && !doctor->conflict.is_replacement && doctor->kernel_plane &&
 	    !doctor->config->daemon.coexist_with_multipathd)
 		add_finding(doctor, LEVEL_WARNING, "next boot", IMPORT_REMEDY,
@@ -200,24 +165,18 @@ static void check_next_boot(struct doctor *doctor)
 			    names);
 }
 
-static void add_session(struct doctor *doctor, const char *path, void *owner)
-{
-	char target[224] = "";
-	char text[260];
-
-	/* pathd cannot adopt an offload session, so the import is no remedy. */
-	if (is_pathd_session(doctor, path) || has_other_driver(doctor, path))
-		return;
-	machine_read(doctor, target, sizeof(target), "%s/targetname", path);
-	snprintf(text, sizeof(text), "%s to %s", last_component(path), target);
-	list_add(owner, 400, text);
-}
-
 static void check_foreign_sessions(struct doctor *doctor)
 {
-	char sessions[400] = "";
+	char sessions[400] = "", text[260];
 
-	machine_each(doctor, "/sys/class/iscsi_session/session*", add_session, sessions);
+	kernel_sessions_each(sid, doctor->root) {
+		/* pathd cannot adopt an offload session, so the import is no remedy. */
+		if (is_pathd_session(doctor, sid) || has_other_driver(doctor, sid))
+			continue;
+		snprintf(text, sizeof(text), "session%u to %.223s", sid,
+			 kernel_session_read(doctor->root, sid, "targetname").text);
+		list_add(sessions, sizeof(sessions), text);
+	}
 	if (*sessions)
 		add_finding(doctor, LEVEL_NOTE, "sessions that pathd does not reconnect",
 			    IMPORT_REMEDY, "%s", sessions);

@@ -16,6 +16,8 @@
 #include "lib/text.h"
 
 #include "config/config.h"
+#include "host/block-stack.h"
+#include "host/iscsi-sessions.h"
 
 struct context;
 struct json_object;
@@ -74,25 +76,10 @@ void add_finding(struct doctor *doctor, enum level level, const char *what, cons
 bool is_live_host(const struct doctor *doctor);
 bool machine_has(const struct doctor *doctor, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
-/** machine_read - read the first line of a file, without its newline. Returns false on failure. */
-bool machine_read(const struct doctor *doctor, char *out, size_t size, const char *format, ...)
-	__attribute__((format(printf, 4, 5)));
-/** machine_number - read a decimal number from a file. Returns @fallback on failure. */
-int64_t machine_number(const struct doctor *doctor, int64_t fallback, const char *format, ...)
-	__attribute__((format(printf, 3, 4)));
 /** machine_path - format a path with doctor->root in front. Returns @out, or NULL if too long. */
 const char *machine_path(const struct doctor *doctor, char *out, size_t size, const char *format,
 			 ...) __attribute__((format(printf, 4, 5)));
 FILE *machine_open(const struct doctor *doctor, const char *path);
-/**
- * machine_each - call @visit for each file that matches a glob(7) pattern, in sorted order.
- * @visit: receives the path without doctor->root; may be NULL
- *
- * Returns the number of matches.
- */
-size_t machine_each(struct doctor *doctor, const char *pattern,
-		    void (*visit)(struct doctor *doctor, const char *path, void *owner),
-		    void *owner);
 
 /* settings.c */
 
@@ -115,10 +102,8 @@ struct queue_times settings_queue_times(const struct config *config);
 /** Returns true if a section of @config can give the session of a map this recovery_tmo. */
 bool settings_may_set_recovery(const struct config *config, int64_t recovery_s);
 
-/** last_component - return the part of @path after the last '/'. */
-const char *last_component(const char *path);
-/** is_pathd_session - whether pathd created or adopted the session at the sysfs path @session. */
-bool is_pathd_session(const struct doctor *doctor, const char *session);
+/** is_pathd_session - return whether pathd has created or adopted the kernel's session @sid. */
+bool is_pathd_session(const struct doctor *doctor, uint32_t sid);
 
 /** Calls @method without parameters. Returns the reply, or NULL with the errno in context->error. */
 struct json_object *doctor_query(struct context *context, const char *method);

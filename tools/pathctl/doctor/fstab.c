@@ -27,6 +27,7 @@ struct entry {
 
 /* What a block device depends on. */
 struct storage {
+	const struct doctor *doctor;
 	bool has_map;
 	struct json_object *targets; /* a set: the names of the iSCSI targets */
 };
@@ -49,54 +50,38 @@ static bool resolve(const struct doctor *doctor, const char *source, char name[N
 	}
 	node = realpath(path, NULL);
 	/* The partitions of a path are deleted, so /dev/sdb1 may have no node. */
-	snprintf(name, NAME_MAX + 1, "%s", last_component(node ?: source));
+	snprintf(name, NAME_MAX + 1, "%s", basename(node ?: source));
 	return node || strncmp(source, "/dev/sd", 7) == 0;
 }
 
-/* Adds the maps and targets at or below the block device that the last component of @path names. */
-static void add_below(struct doctor *doctor, const char *path, void *owner)
+static void add_device(void *owner, const char *name)
 {
 	struct storage *storage = owner;
-	char text[PATH_MAX], target[256];
-	cleanup(freep) char *device = NULL;
-	const char *session;
+	const char *root = storage->doctor->root;
+	char dir[PATH_MAX];
+	uint32_t sid;
 
-	machine_path(doctor, text, sizeof(text), "/sys/class/block/%s", last_component(path));
-	device = realpath(text, NULL);
-	if (!device)
-		return;
-	storage->has_map |= machine_is_map(device);
-	session = strstr(device, "/session");
-	if (session) {
-		snprintf(text, sizeof(text), "/sys/class/iscsi_session/session%d",
-			 atoi(session + strlen("/session")));
-		if (is_pathd_session(doctor, text) &&
-		    machine_read(doctor, target, sizeof(target), "%s/targetname", text))
-			json_add_flag(storage->targets, target, true);
-	}
-	/* The slaves of a partition of an MD device are listed in the parent directory. */
-	snprintf(text, sizeof(text), "/sys/class/block/%s%s/slaves/*", last_component(path),
-		 machine_has(doctor, "/sys/class/block/%s/partition", last_component(path)) ? "/.."
-											    : "");
-	machine_each(doctor, text, add_below, storage);
+	snprintf(dir, sizeof(dir), BLOCK_DIR, root, name);
+	storage->has_map |= machine_is_map(dir);
+	sid = disk_session(dir);
+	if (sid != 0 && is_pathd_session(storage->doctor, sid))
+		json_add_flag(storage->targets, kernel_session_read(root, sid, "targetname").text,
+			      true);
 }
 
 /* Replaces @name with its holder whose device-mapper UUID has one of @prefixes, if any. */
 static bool find_holder(const struct doctor *doctor, char name[NAME_MAX + 1], const char *prefixes)
 {
-	glob_t holders = machine_find("%s/sys/class/block/%s/holders/*", doctor->root, name);
-	bool found = false;
+	files_each(holder, files_find(BLOCK_DIR "/holders/*", doctor->root, name)) {
+		struct file_text uuid = file_line("%s/dm/uuid", holder);
 
-	for (size_t i = 0; i < holders.gl_pathc && !found; i++) {
-		cleanup(freep) char *uuid = machine_line("%s/dm/uuid", holders.gl_pathv[i]);
-
-		uuid[strcspn(uuid, "-")] = '\0';
-		found = conf_is_one_of(uuid, prefixes);
-		if (found)
-			snprintf(name, NAME_MAX + 1, "%s", last_component(holders.gl_pathv[i]));
+		uuid.text[strcspn(uuid.text, "-")] = '\0';
+		if (conf_is_one_of(uuid.text, prefixes)) {
+			snprintf(name, NAME_MAX + 1, "%s", basename(holder));
+			return true;
+		}
 	}
-	globfree(&holders);
-	return found;
+	return false;
 }
 
 /* If @name is a path of a map or a partition of one, replaces it with the map or its partition. */
@@ -116,18 +101,15 @@ static bool replace_path(const struct doctor *doctor, char name[NAME_MAX + 1])
 
 static void set_stable_source(const struct doctor *doctor, const char *name, struct entry *entry)
 {
-	glob_t links = machine_find("%s/dev/disk/by-uuid/*", doctor->root);
+	const struct file_text map = file_line(BLOCK_DIR "/dm/name", doctor->root, name);
 	char other[NAME_MAX + 1];
 
 	strcpy(entry->source, "UUID=..."); /* it has no file system yet */
-	for (size_t i = 0; i < links.gl_pathc; i++)
-		if (resolve(doctor, links.gl_pathv[i] + strlen(doctor->root), other) &&
-		    strcmp(other, name) == 0)
-			snprintf(entry->source, sizeof(entry->source), "UUID=%s",
-				 last_component(links.gl_pathv[i]));
-	globfree(&links);
-	if (machine_read(doctor, other, sizeof(other), "/sys/class/block/%s/dm/name", name))
-		snprintf(entry->source, sizeof(entry->source), "/dev/mapper/%.200s", other);
+	files_each(link, files_find("%s/dev/disk/by-uuid/*", doctor->root))
+		if (resolve(doctor, link + strlen(doctor->root), other) && strcmp(other, name) == 0)
+			snprintf(entry->source, sizeof(entry->source), "UUID=%s", basename(link));
+	if (*map.text)
+		snprintf(entry->source, sizeof(entry->source), "/dev/mapper/%.200s", map.text);
 }
 
 /* Whether systemd waits for the device before it starts the network. */
@@ -182,7 +164,7 @@ static void check_entry(struct doctor *doctor, struct entry *entry,
 			struct json_object *boot_targets)
 {
 	cleanup(json_putp) struct json_object *targets = json_object_new_object();
-	struct storage storage = { .targets = targets };
+	struct storage storage = { .doctor = doctor, .targets = targets };
 	char name[NAME_MAX + 1], hint[2048];
 	bool is_unstable, is_late = false;
 
@@ -193,7 +175,7 @@ static void check_entry(struct doctor *doctor, struct entry *entry,
 	is_unstable = (replace_path(doctor, name) && entry->source[0] == '/') ||
 		      strncmp(entry->source, "/dev/sd", 7) == 0 ||
 		      strncmp(entry->source, "/dev/dm-", 8) == 0;
-	add_below(doctor, name, &storage);
+	block_visit_lower(doctor->root, name, add_device, &storage);
 	json_object_object_foreach(targets, target, unused) {
 		if (has(boot_targets, target))
 			continue;
@@ -235,7 +217,9 @@ static void check_fstab(struct doctor *doctor)
 	while (mounts_next(&mounts, &mount))
 		if (conf_is_one_of(mount.point, "/ /usr /var") &&
 		    resolve(doctor, mount.source, name))
-			add_below(doctor, name, &(struct storage){ .targets = boot_targets });
+			block_visit_lower(doctor->root, name, add_device,
+					  &(struct storage){ .doctor = doctor,
+							     .targets = boot_targets });
 	for (unsigned int number = 1; rest; number++) {
 		struct entry entry = { .options = "defaults" };
 

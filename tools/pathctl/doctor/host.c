@@ -126,7 +126,7 @@ static void check_group(struct doctor *doctor)
 }
 
 /* Write access to this file or directory gives control over what runs as root. */
-static void check_write_permission(struct doctor *doctor, const char *path, void *owner)
+static void check_write_permission(struct doctor *doctor, const char *path)
 {
 	char full[PATH_MAX];
 	struct stat file;
@@ -141,7 +141,7 @@ static void check_write_permission(struct doctor *doctor, const char *path, void
 }
 
 /* The state files hold keys and encrypted secrets, so only root may read them. */
-static void check_read_permission(struct doctor *doctor, const char *path, void *owner)
+static void check_read_permission(struct doctor *doctor, const char *path)
 {
 	char full[PATH_MAX];
 	struct stat file;
@@ -157,16 +157,17 @@ static void check_read_permission(struct doctor *doctor, const char *path, void 
 
 static void check_permissions(struct doctor *doctor)
 {
-	char state_files[128];
+	const char *root = doctor->root;
 
-	snprintf(state_files, sizeof(state_files), "%s/*", doctor->config->daemon.state_dir);
-	check_write_permission(doctor, CONFIG_DEFAULT_DIR, NULL);
-	check_write_permission(doctor, CONFIG_DEFAULT_FILE, NULL);
-	machine_each(doctor, CONFIG_DEFAULT_DIR "/conf.d", check_write_permission, NULL);
-	machine_each(doctor, CONFIG_DEFAULT_DIR "/conf.d/*.conf", check_write_permission, NULL);
-	check_write_permission(doctor, doctor->config->daemon.run_dir, NULL);
-	check_write_permission(doctor, doctor->config->daemon.state_dir, NULL);
-	machine_each(doctor, state_files, check_read_permission, NULL);
+	check_write_permission(doctor, CONFIG_DEFAULT_DIR);
+	check_write_permission(doctor, CONFIG_DEFAULT_FILE);
+	check_write_permission(doctor, CONFIG_DEFAULT_DIR "/conf.d");
+	files_each(file, files_find("%s" CONFIG_DEFAULT_DIR "/conf.d/*.conf", root))
+		check_write_permission(doctor, file + strlen(root));
+	check_write_permission(doctor, doctor->config->daemon.run_dir);
+	check_write_permission(doctor, doctor->config->daemon.state_dir);
+	files_each(file, files_find("%s%s/*", root, doctor->config->daemon.state_dir))
+		check_read_permission(doctor, file + strlen(root));
 }
 
 /* The daemon would deadlock if it had to write to one of its maps in order to recover that map. */

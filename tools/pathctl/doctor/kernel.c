@@ -15,6 +15,11 @@
 #include "doctor.h"
 #include "lib/json.h"
 
+static struct file_text kernel_release(const struct doctor *doctor)
+{
+	return file_line("%s/proc/sys/kernel/osrelease", doctor->root);
+}
+
 #ifndef NETLINK_ISCSI
 #define NETLINK_ISCSI 8
 #endif
@@ -82,7 +87,7 @@ static bool can_be_loaded(const struct doctor *doctor, const char *module)
 	char release[128];
 	char path[200];
 
-	if (!machine_read(doctor, release, sizeof(release), "/proc/sys/kernel/osrelease"))
+	if (FILE_TEXT_COPY(release, kernel_release(doctor)) == 0)
 		return false;
 	snprintf(path, sizeof(path), "/lib/modules/%s/modules.dep", release);
 	if (list_has(doctor, path, module))
@@ -156,7 +161,7 @@ static void check_features(struct doctor *doctor)
 	char release[128] = "";
 	char modprobe[80];
 
-	machine_read(doctor, release, sizeof(release), "/proc/sys/kernel/osrelease");
+	FILE_TEXT_COPY(release, kernel_release(doctor));
 	add_finding(doctor, LEVEL_OK, "kernel", NULL, "Linux %s", release);
 	for (size_t i = 0; i < ARRAY_SIZE(features); i++) {
 		const struct feature *feature = &features[i];
@@ -234,7 +239,7 @@ static void check_uevents(struct doctor *doctor)
 	char line[256];
 	FILE *file;
 
-	machine_read(doctor, release, sizeof(release), "/proc/sys/kernel/osrelease");
+	FILE_TEXT_COPY(release, kernel_release(doctor));
 	snprintf(path, sizeof(path), "/boot/config-%s", release);
 	file = machine_open(doctor, path);
 	while (file && fgets(line, sizeof(line), file))

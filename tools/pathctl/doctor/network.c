@@ -22,24 +22,11 @@
 
 /* ---- the NICs underneath an interface ---- */
 
-struct lower {
-	char name[IF_NAMESIZE];
-	size_t count;
-};
-
-/* Skips bridge ports of virtual machines, which are not backed by a NIC. */
-static void count_lower(struct doctor *doctor, const char *path, void *owner)
+/* Bridge ports of virtual machines are not backed by a NIC. */
+static bool has_nic(const struct doctor *doctor, const char *name)
 {
-	const char *name = last_component(path) + strlen("lower_");
-	struct lower *lower = owner;
-	char pattern[64];
-
-	snprintf(pattern, sizeof(pattern), "/sys/class/net/%.15s/lower_*", name);
-	if (!machine_has(doctor, "/sys/class/net/%s/device", name) &&
-	    machine_each(doctor, pattern, NULL, NULL) == 0)
-		return;
-	lower->count++;
-	snprintf(lower->name, sizeof(lower->name), "%s", name);
+	return machine_has(doctor, "/sys/class/net/%s/device", name) ||
+	       files_count(files_find("%s/sys/class/net/%s/lower_*", doctor->root, name)) > 0;
 }
 
 /*
@@ -48,19 +35,22 @@ static void count_lower(struct doctor *doctor, const char *path, void *owner)
  */
 static bool find_nic(struct doctor *doctor, const char *interface, char nic[IF_NAMESIZE])
 {
-	struct lower lower = { .count = 1 };
+	char lower[IF_NAMESIZE];
+	size_t count = 1;
 
 	snprintf(nic, IF_NAMESIZE, "%s", interface);
-	for (size_t depth = 0; depth < DEPTH_MAX && lower.count == 1; depth++) {
-		char pattern[64];
+	for (size_t depth = 0; depth < DEPTH_MAX && count == 1; depth++) {
+		count = 0;
+		files_each(link, files_find("%s/sys/class/net/%s/lower_*", doctor->root, nic)) {
+			const char *name = basename(link) + strlen("lower_");
 
-		lower.count = 0;
-		snprintf(pattern, sizeof(pattern), "/sys/class/net/%s/lower_*", nic);
-		machine_each(doctor, pattern, count_lower, &lower);
-		if (lower.count == 1)
-			strcpy(nic, lower.name);
+			if (has_nic(doctor, name) && count++ == 0)
+				snprintf(lower, sizeof(lower), "%s", name);
+		}
+		if (count == 1)
+			strcpy(nic, lower);
 	}
-	return lower.count == 0;
+	return count == 0;
 }
 
 /* ---- maps that depend on one NIC ---- */
@@ -92,7 +82,8 @@ static size_t find_common_nic(struct doctor *doctor, size_t first, char nic[IF_N
 
 static void check_nic_redundancy(struct doctor *doctor)
 {
-	const bool has_other_nics = machine_each(doctor, "/sys/class/net/*/device", NULL, NULL) > 1;
+	const bool has_other_nics =
+		files_count(files_find("%s/sys/class/net/*/device", doctor->root)) > 1;
 	const size_t all = length_of(doctor->paths, "paths");
 	char nic[IF_NAMESIZE] = "";
 	char single[IF_NAMESIZE] = "";
@@ -173,9 +164,11 @@ static bool find_same_subnet(const struct doctor *doctor, const char *interface,
 static int64_t read_ipv4_sysctl(const struct doctor *doctor, const char *interface,
 				const char *name)
 {
-	const int64_t all = machine_number(doctor, 0, "/proc/sys/net/ipv4/conf/all/%s", name);
-	const int64_t own = machine_number(doctor, 0, "/proc/sys/net/ipv4/conf/%s/%s", interface,
-					   name);
+	const int64_t all =
+		file_number(file_line("%s/proc/sys/net/ipv4/conf/all/%s", doctor->root, name), 0);
+	const int64_t own = file_number(file_line("%s/proc/sys/net/ipv4/conf/%s/%s", doctor->root,
+						  interface, name),
+					0);
 
 	return all > own ? all : own;
 }

@@ -64,17 +64,13 @@ static struct json_object *daemon_map(const struct doctor *doctor, const char *n
 	return NULL;
 }
 
-static void check_unmanaged_map(struct doctor *doctor, const char *path, void *owner)
+static void check_unmanaged_map(struct doctor *doctor, const char *dir)
 {
-	char uuid[160];
-	char name[128];
-	char what[140];
-	char remedy[256];
+	char name[128], what[140], remedy[256];
 
-	if (!machine_read(doctor, uuid, sizeof(uuid), "%s/dm/uuid", path) ||
-	    (strncmp(uuid, "mpath-", 6) != 0 && strncmp(uuid, "pathd-", 6) != 0) ||
-	    !machine_read(doctor, name, sizeof(name), "%s/dm/name", path) ||
-	    !queues_without_path(doctor, name, uuid))
+	FILE_TEXT_COPY(name, file_line("%s/dm/name", dir));
+	if (!*block_map_wwid(dir).text || !*name ||
+	    !queues_without_path(doctor, name, file_line("%s/dm/uuid", dir).text))
 		return;
 	snprintf(what, sizeof(what), "map %s", name);
 	snprintf(remedy, sizeof(remedy),
@@ -90,7 +86,8 @@ static void check_unmanaged_map(struct doctor *doctor, const char *path, void *o
 static void check_unmanaged_maps(struct doctor *doctor)
 {
 	device_start();
-	machine_each(doctor, "/sys/block/dm-*", check_unmanaged_map, NULL);
+	files_each(dir, files_find("%s/sys/block/dm-*", doctor->root))
+		check_unmanaged_map(doctor, dir);
 }
 
 /* dm-multipath has its own queueing timeout. It applies to all maps and is off by default. */
@@ -98,7 +95,7 @@ static void check_kernel_timer(struct doctor *doctor)
 {
 	static const char file[] = "/sys/module/dm_multipath/parameters/"
 				   "queue_if_no_path_timeout_secs";
-	const int64_t timeout_s = machine_number(doctor, -1, "%s", file);
+	const int64_t timeout_s = file_number(file_line("%s%s", doctor->root, file), -1);
 	const struct queue_time queue = settings_queue_times(doctor->config).longest;
 	char remedy[160];
 
@@ -122,9 +119,11 @@ static void check_kernel_timer(struct doctor *doctor)
 
 static void check_hung_task_panic(struct doctor *doctor)
 {
-	const int64_t panics = machine_number(doctor, 0, "/proc/sys/kernel/hung_task_panic");
-	const int64_t limit_s = machine_number(doctor, HUNG_TASK_DEFAULT_S,
-					       "/proc/sys/kernel/hung_task_timeout_secs");
+	const int64_t panics =
+		file_number(file_line("%s/proc/sys/kernel/hung_task_panic", doctor->root), 0);
+	const int64_t limit_s =
+		file_number(file_line("%s/proc/sys/kernel/hung_task_timeout_secs", doctor->root),
+			    HUNG_TASK_DEFAULT_S);
 	const struct queue_time queue = settings_queue_times(doctor->config).longest;
 
 	if (panics > 0 && limit_s > 0 && queue.ms >= (uint64_t)limit_s * 1000)

@@ -18,84 +18,62 @@ struct mismatches {
 	char sessions[300]; /* sessions with an unexpected recovery_tmo */
 	char timeouts[300]; /* disks with an unexpected command timeout */
 	bool by_multipathd;
-	size_t path_disks; /* of the current session: its disks in a map with other paths */
 };
 
-static void check_holder(struct doctor *doctor, const char *path, void *owner)
+static void check_disk_timeout(struct doctor *doctor, const char *disk,
+			       struct mismatches *mismatches)
 {
-	struct mismatches *mismatches = owner;
-	char pattern[128];
-
-	snprintf(pattern, sizeof(pattern), "/sys/block/%s/slaves/*", last_component(path));
-	mismatches->path_disks += machine_each(doctor, pattern, NULL, NULL) > 1;
-}
-
-static void check_disk_timeout(struct doctor *doctor, const char *path, void *owner)
-{
-	const int64_t expected_s = (doctor->config->session.timers.command_timeout_ms + 999) / 1000;
-	const int64_t timeout_s = machine_number(doctor, expected_s, "%s/device/timeout", path);
-	struct mismatches *mismatches = owner;
+	const long long expected_s = (doctor->config->session.timers.command_timeout_ms + 999) /
+				     1000;
+	const long long timeout_s = file_number(file_line("%s/device/timeout", disk), expected_s);
 	char text[80];
 
-	snprintf(text, sizeof(text), "%s %lld s", last_component(path), (long long)timeout_s);
+	snprintf(text, sizeof(text), "%s %lld s", basename(disk), timeout_s);
 	if (timeout_s != expected_s && doctor->config->session.timers.sets_disk_timeout)
 		list_add(mismatches->timeouts, sizeof(mismatches->timeouts), text);
 }
 
-/* pathd itself sets a long recovery_tmo if a disk of the session is in use without a map. */
-static bool may_be_for_plain_disk(struct doctor *doctor, const char *session, int64_t recovery_s,
-				  const struct mismatches *mismatches)
-{
-	char disks[512];
-
-	snprintf(disks, sizeof(disks), "%s/device/target*/*/block/*", session);
-	return recovery_s > PLANE_RECOVERY_UNATTENDED_S &&
-	       mismatches->path_disks < machine_each(doctor, disks, NULL, NULL);
-}
-
 /* A value that another program wrote to sysfs overrides that of pathd while the session is up. */
-static void check_recovery_tmo(struct doctor *doctor, const char *session,
-			       struct mismatches *mismatches)
+static void check_recovery_tmo(struct doctor *doctor, uint32_t sid, struct mismatches *mismatches)
 {
-	const int64_t recovery_s = machine_number(doctor, PLANE_RECOVERY_MAPPED_S,
-						  "%s/recovery_tmo", session);
-	char pattern[512];
-	char state[32];
+	const char *root = doctor->root;
+	const long long recovery_s = file_number(kernel_session_read(root, sid, "recovery_tmo"),
+						 PLANE_RECOVERY_MAPPED_S);
+	size_t disks = 0, redundant = 0;
 	char text[80];
 
-	mismatches->path_disks = 0;
-	snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/*/holders/dm-*", session);
-	machine_each(doctor, pattern, check_holder, mismatches);
-	if (settings_may_set_recovery(doctor->config, recovery_s) || mismatches->path_disks == 0 ||
-	    may_be_for_plain_disk(doctor, session, recovery_s, mismatches) ||
-	    !machine_read(doctor, state, sizeof(state), "%s/state", session) ||
-	    strcmp(state, "LOGGED_IN") != 0)
+	files_each(disk, kernel_session_disks(root, sid)) {
+		disks++;
+		files_each(holder, files_list("%s/holders", disk))
+			redundant +=
+				files_count(files_list("%s/sys/block/%s/slaves", root, holder)) > 1;
+	}
+	if (redundant == 0 || settings_may_set_recovery(doctor->config, recovery_s) ||
+	    strcmp(kernel_session_read(root, sid, "state").text, "LOGGED_IN") != 0)
 		return;
-	snprintf(text, sizeof(text), "%s %lld s", last_component(session), (long long)recovery_s);
+	/* pathd itself sets a long recovery_tmo if a disk of the session is in use without a map. */
+	if (recovery_s > PLANE_RECOVERY_UNATTENDED_S && redundant < disks)
+		return;
+	/* iscsid has set the value. */
 	if (doctor->conflict.multipathd == CONFLICT_ABSENT &&
-	    machine_number(doctor, -1, "%s/creator", session) != -1) /* the PID of iscsid */
+	    kernel_session_creator(root, sid) != -1)
 		return;
+	snprintf(text, sizeof(text), "session%u %lld s", sid, recovery_s);
 	list_add(mismatches->sessions, sizeof(mismatches->sessions), text);
-	mismatches->by_multipathd = mismatches->by_multipathd ||
-				    recovery_s == MULTIPATHD_RECOVERY_TMO_S;
-}
-
-static void check_session(struct doctor *doctor, const char *path, void *owner)
-{
-	char pattern[512];
-
-	if (!is_pathd_session(doctor, path))
-		return;
-	check_recovery_tmo(doctor, path, owner);
-	snprintf(pattern, sizeof(pattern), "%s/device/target*/*/block/*", path);
-	machine_each(doctor, pattern, check_disk_timeout, owner);
+	mismatches->by_multipathd |= recovery_s == MULTIPATHD_RECOVERY_TMO_S;
 }
 
 static void check_sessions(struct doctor *doctor)
 {
 	struct mismatches mismatches = { 0 };
 
-	machine_each(doctor, "/sys/class/iscsi_session/session*", check_session, &mismatches);
+	kernel_sessions_each(sid, doctor->root) {
+		if (!is_pathd_session(doctor, sid))
+			continue;
+		check_recovery_tmo(doctor, sid, &mismatches);
+		files_each(disk, kernel_session_disks(doctor->root, sid))
+			check_disk_timeout(doctor, disk, &mismatches);
+	}
 	if (*mismatches.sessions)
 		add_finding(
 			doctor, LEVEL_WARNING, "recovery_tmo",

@@ -5,6 +5,7 @@
  */
 #include <limits.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/array.h"
 
@@ -22,14 +23,13 @@ static const char *const rules_dirs[] = {
  */
 static const char *find_rules_dir(const struct doctor *doctor, const char *name)
 {
-	char line[8];
+	char path[PATH_MAX];
+	struct stat file;
 
 	for (size_t i = 0; i < ARRAY_SIZE(rules_dirs); i++)
-		if (machine_has(doctor, "%s/%s", rules_dirs[i], name))
-			return machine_read(doctor, line, sizeof(line), "%s/%s", rules_dirs[i],
-					    name)
-				       ? rules_dirs[i]
-				       : NULL;
+		if (machine_path(doctor, path, sizeof(path), "%s/%s", rules_dirs[i], name) &&
+		    stat(path, &file) == 0)
+			return file.st_size > 0 ? rules_dirs[i] : NULL;
 	return NULL;
 }
 
@@ -88,26 +88,22 @@ struct names {
 	size_t count;
 };
 
-static void add_name(struct doctor *doctor, const char *path, void *owner)
+static void add_name(struct names *names, const char *name)
 {
-	struct names *names = owner;
-
 	for (size_t i = 0; i < names->count; i++)
-		if (strcmp(names->names[i], last_component(path)) == 0)
+		if (strcmp(names->names[i], name) == 0)
 			return;
-	if (names->count < ARRAY_SIZE(names->names) && strlen(last_component(path)) < 64)
-		strcpy(names->names[names->count++], last_component(path));
+	if (names->count < ARRAY_SIZE(names->names) && strlen(name) < 64)
+		strcpy(names->names[names->count++], name);
 }
 
 static void check_rules(struct doctor *doctor)
 {
 	struct names names = { 0 };
-	char pattern[64];
 
-	for (size_t i = 0; i < ARRAY_SIZE(rules_dirs); i++) {
-		snprintf(pattern, sizeof(pattern), "%s/*-pathd*.rules", rules_dirs[i]);
-		machine_each(doctor, pattern, add_name, &names);
-	}
+	for (size_t i = 0; i < ARRAY_SIZE(rules_dirs); i++)
+		files_each(file, files_find("%s%s/*-pathd*.rules", doctor->root, rules_dirs[i]))
+			add_name(&names, basename(file));
 	for (size_t i = 0; i < names.count; i++)
 		check_rules_file(doctor, names.names[i]);
 	if (names.count == 0 && doctor->kernel_plane)

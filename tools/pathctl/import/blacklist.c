@@ -115,30 +115,25 @@ static void exclude_wwid(struct plan *plan, const struct plan_item *item, const 
 		plan_report_item(plan, PLAN_IMPORTED, item, "[%s] use = no", section);
 }
 
-/* Returns the sysfs wwid of each of @disks, in order, with "" for a disk that has none. */
-static char **read_identities(const glob_t *disks)
+/* Returns the sysfs wwid of each of the @disks. The caller frees the array. */
+static struct file_text *read_identities(const struct files *disks)
 {
-	char **identities = plan_check_alloc(calloc(disks->gl_pathc + 1, sizeof(*identities)));
+	struct file_text *identities =
+		plan_check_alloc(calloc(disks->count + 1, sizeof(*identities)));
 
-	for (size_t i = 0; i < disks->gl_pathc; i++)
-		identities[i] = machine_line("%s/device/wwid", disks->gl_pathv[i]);
+	for (size_t i = 0; i < disks->count; i++)
+		identities[i] = file_line("%s/device/wwid", disks->names[i]);
 	return identities;
 }
 
-static void free_identities(char **identities)
-{
-	for (size_t i = 0; identities[i]; i++)
-		free(identities[i]);
-	free(identities);
-}
-
 /* A non-iSCSI LUN gets a map only if it has at least two disks. */
-static bool would_be_mapped(const char *disk, char *const *identities, size_t own)
+static bool would_be_mapped(const struct files *disks, const struct file_text *identities,
+			    size_t own)
 {
-	if (machine_is_iscsi(disk))
+	if (disk_session(disks->names[own]) != 0)
 		return true;
-	for (size_t i = 0; identities[own][0] && identities[i]; i++)
-		if (i != own && strcmp(identities[own], identities[i]) == 0)
+	for (size_t i = 0; *identities[own].text && i < disks->count; i++)
+		if (i != own && strcmp(identities[own].text, identities[i].text) == 0)
 			return true;
 	return false;
 }
@@ -171,31 +166,30 @@ static bool exclude_matching_luns(struct plan *plan, const struct conf *conf,
 				  const struct plan_item *item)
 {
 	cleanup(freep) char *maps = machine_maps(root);
-	glob_t disks = machine_find("%s/sys/block/*", root);
-	char **identities = read_identities(&disks);
+	cleanup(files_clear) struct files disks = files_find("%s/sys/block/*", root);
+	cleanup(freep) struct file_text *identities = read_identities(&disks);
 	bool any = false;
 
-	for (size_t i = 0; i < disks.gl_pathc; i++) {
-		const char *path = disks.gl_pathv[i];
+	for (size_t i = 0; i < disks.count; i++) {
+		const char *path = disks.names[i];
 		cleanup(freep) char *wwid = machine_wwid(path);
-		cleanup(freep) char *vendor = machine_inquiry(path, "vendor");
-		cleanup(freep) char *product = machine_inquiry(path, "model");
-		const struct disk disk = { strrchr(path, '/') + 1, wwid ?: "", vendor, product };
+		const struct file_text vendor = disk_inquiry(path, "vendor");
+		const struct file_text product = disk_inquiry(path, "model");
+		const struct disk disk = { strrchr(path, '/') + 1, wwid ?: "", vendor.text,
+					   product.text };
 
 		if ((has_map(maps, path, wwid) && !may_remove_map(plan, conf, entry, disk.wwid)) ||
 		    !matches_disk(conf, entry, &disk) || is_excepted(conf, entry, &disk) ||
-		    !would_be_mapped(path, identities, i))
+		    !would_be_mapped(&disks, identities, i))
 			continue;
 		if (wwid)
 			exclude_wwid(plan, item, wwid);
 		else
 			plan_report_item(plan, PLAN_NOT_IMPORTED, item,
 					 "%s has no numeric WWID: add `exclude = %s/%s` to [claim]",
-					 disk.name, vendor, product);
+					 disk.name, vendor.text, product.text);
 		any = true;
 	}
-	free_identities(identities);
-	globfree(&disks);
 	return any;
 }
 
@@ -249,7 +243,7 @@ static bool add_rule(struct plan *plan, const struct conf *conf, const struct co
 static bool can_select_disk(const struct conf_entry *entry, const char *disk, const char *wwid)
 {
 	if (strcmp(entry->key, "protocol") == 0)
-		return machine_is_iscsi(disk);
+		return disk_session(disk) != 0;
 	return wwid || strcmp(entry->key, "wwid") != 0;
 }
 
@@ -261,24 +255,21 @@ static bool matches_a_path(const struct plan *plan, const struct conf *conf,
 			   const struct conf_entry *entry, const char *root)
 {
 	const bool protocol = strcmp(entry->key, "protocol") == 0;
-	glob_t disks = machine_find("%s/sys/block/sd*", root);
-	bool found = false;
 
-	for (size_t i = 0; i < disks.gl_pathc && !found; i++) {
-		const char *path = disks.gl_pathv[i];
+	files_each(path, files_find("%s/sys/block/sd*", root)) {
 		cleanup(freep) char *wwid = machine_wwid(path);
-		cleanup(freep) char *vendor = machine_inquiry(path, "vendor");
-		cleanup(freep) char *product = machine_inquiry(path, "model");
+		const struct file_text vendor = disk_inquiry(path, "vendor");
+		const struct file_text product = disk_inquiry(path, "model");
 		const struct disk disk = { protocol ? "scsi:iscsi" : strrchr(path, '/') + 1,
-					   wwid ?: "", vendor, product };
+					   wwid ?: "", vendor.text, product.text };
 
 		if (!matches_disk(conf, entry, &disk) || is_excepted(conf, entry, &disk))
 			continue;
-		found = can_select_disk(entry, path, wwid) && disk_is_path(path) &&
-			!may_remove_map(plan, conf, entry, disk.wwid);
+		if (can_select_disk(entry, path, wwid) && disk_is_path(path) &&
+		    !may_remove_map(plan, conf, entry, disk.wwid))
+			return true;
 	}
-	globfree(&disks);
-	return found;
+	return false;
 }
 
 /* ---- entries ---- */

@@ -55,16 +55,16 @@ static bool is_complete(const struct device *device)
 bool *devices_of_disk(const struct conf *conf, const char *disk)
 {
 	cleanup(freep) struct device *devices = list_devices(conf);
-	cleanup(freep) char *vendor = machine_inquiry(disk, "vendor");
-	cleanup(freep) char *product = machine_inquiry(disk, "model");
-	cleanup(freep) char *revision = machine_inquiry(disk, "rev");
+	const struct file_text vendor = disk_inquiry(disk, "vendor");
+	const struct file_text product = disk_inquiry(disk, "model");
+	const struct file_text revision = disk_inquiry(disk, "rev");
 	bool *applies = plan_check_alloc(calloc(conf->blocks + 1, sizeof(*applies)));
 
 	for (unsigned int block = 1; block <= conf->blocks; block++)
 		applies[block] = is_complete(&devices[block]) &&
-				 expression_matches(devices[block].product, product) &&
-				 expression_matches(devices[block].vendor, vendor) &&
-				 expression_matches(devices[block].revision, revision);
+				 expression_matches(devices[block].product, product.text) &&
+				 expression_matches(devices[block].vendor, vendor.text) &&
+				 expression_matches(devices[block].revision, revision.text);
 	return applies;
 }
 
@@ -212,12 +212,12 @@ static void import_rules(struct plan *plan, struct plan *products, const struct 
 
 static char *exact_pattern(const char *disk, const char *field)
 {
-	cleanup(freep) char *text = machine_inquiry(disk, field);
+	struct file_text line = disk_inquiry(disk, field);
 
-	for (char *c = text; *c; c++)
+	for (char *c = line.text; *c; c++)
 		if (!isalnum((unsigned char)*c) && !strchr(" ._-", *c))
 			*c = '?';
-	return plan_format("%.*s", INQUIRY_MAX_BYTES, text);
+	return plan_format("%.*s", INQUIRY_MAX_BYTES, line.text);
 }
 
 static void import_product(struct plan *plan, const struct conf *conf, const char *disk)
@@ -236,12 +236,11 @@ static void import_product(struct plan *plan, const struct conf *conf, const cha
 
 static bool is_san_disk(const char *disk)
 {
-	return machine_is_iscsi(disk) || disk_is_path(disk);
+	return disk_session(disk) != 0 || disk_is_path(disk);
 }
 
 void import_devices(struct plan *plan, const struct conf *conf, const char *root)
 {
-	glob_t disks = machine_find("%s/sys/block/sd*", root);
 	cleanup(plan_free) struct plan products = { 0 };
 	size_t built_in;
 
@@ -262,9 +261,8 @@ void import_devices(struct plan *plan, const struct conf *conf, const char *root
 			    built_in);
 	}
 	/* LIO makes the name of each disk its product, so the number of products has no limit. */
-	for (size_t i = 0; i < disks.gl_pathc; i++)
-		if (is_san_disk(disks.gl_pathv[i]) &&
+	files_each(disk, files_find("%s/sys/block/sd*", root))
+		if (is_san_disk(disk) &&
 		    built_in + plan_count_sections(plan, "device ") < PATTERN_DEVICES_MAX - 16)
-			import_product(plan, conf, disks.gl_pathv[i]);
-	globfree(&disks);
+			import_product(plan, conf, disk);
 }

@@ -100,11 +100,11 @@ static int64_t changed_ns(const struct stat *status)
  */
 static bool is_new_name(const struct context *context, const char *name)
 {
-	cleanup(freep) char *seen = machine_line(SEEN_NAME);
+	const struct file_text seen = file_line(SEEN_NAME);
 	struct stat file, socket;
 
-	if (*seen)
-		return strcasecmp(seen, name) != 0;
+	if (*seen.text)
+		return strcasecmp(seen.text, name) != 0;
 	return stat(HOST_NAME_FILE, &file) == 0 && stat(context->socket_path, &socket) == 0 &&
 	       changed_ns(&file) > changed_ns(&socket);
 }

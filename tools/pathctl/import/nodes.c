@@ -475,12 +475,9 @@ static void import_kind(struct plan *plan, const char *root, const char *directo
 
 static void report_isns(struct plan *plan, const char *directory)
 {
-	glob_t servers = machine_find("%s/isns/*", directory);
-
-	for (size_t i = 0; i < servers.gl_pathc; i++)
-		plan_report(plan, PLAN_NOT_IMPORTED, servers.gl_pathv[i],
+	files_each(server, files_find("%s/isns/*", directory))
+		plan_report(plan, PLAN_NOT_IMPORTED, server,
 			    "iSNS servers are not imported; add them with `pathctl isns add`");
-	globfree(&servers);
 }
 
 /* An initramfs that is rebuilt without open-iscsi would not find an iSCSI root file system. */

@@ -8,117 +8,79 @@
 #include "base/cleanup.h"
 #include "pathd/conflict.h"
 
-#include "host/disk-users.h"
-#include "host/session-mark.h"
+#include "host/iscsi-sessions.h"
 #include "machine.h"
 #include "node-interfaces.h"
 #include "plan.h"
 #include "lib/open-iscsi/record.h"
 #include "write.h"
 
-/* sysfs attributes and the corresponding record keys. */
-static const char *const connection_keys[][2] = {
-	{ "persistent_address", "node.conn[0].address" },
-	{ "persistent_port", "node.conn[0].port" },
+/* An attribute in sysfs, and the corresponding key of a node record. */
+struct attribute {
+	typeof(kernel_session_read) *read;
+	const char *name, *key;
 };
 
-static const char *const session_keys[][2] = {
-	{ "targetname", "node.name" },
-	{ "tpgt", "node.tpgt" },
-	{ "ifacename", "iface.iscsi_ifacename" },
-	{ "initiatorname", "iface.initiatorname" },
+static const struct attribute identity[] = {
+	{ kernel_connection_read, "persistent_address", "node.conn[0].address" },
+	{ kernel_connection_read, "persistent_port", "node.conn[0].port" },
+	{ kernel_session_read, "targetname", "node.name" },
+	{ kernel_session_read, "tpgt", "node.tpgt" },
+	{ kernel_session_read, "ifacename", "iface.iscsi_ifacename" },
+	{ kernel_session_read, "initiatorname", "iface.initiatorname" },
 };
 
 /* These can differ from the record, whose changes take effect only at the next login. */
-static const char *const connection_timers[][2] = {
-	{ "recv_tmo", "node.conn[0].timeo.noop_out_interval" },
-	{ "ping_tmo", "node.conn[0].timeo.noop_out_timeout" },
-};
-
-static const char *const session_timers[][2] = {
-	{ "abort_tmo", "node.session.err_timeo.abort_timeout" },
+static const struct attribute timers[] = {
+	{ kernel_connection_read, "recv_tmo", "node.conn[0].timeo.noop_out_interval" },
+	{ kernel_connection_read, "ping_tmo", "node.conn[0].timeo.noop_out_timeout" },
+	{ kernel_session_read, "abort_tmo", "node.session.err_timeo.abort_timeout" },
 };
 
 /* multipathd replaces this with fast_io_fail_tmo, which is imported with the maps. */
-static const char *const plain_disk_timers[][2] = {
-	{ "recovery_tmo", "node.session.timeo.replacement_timeout" },
+static const struct attribute plain_disk_timer = { kernel_session_read, "recovery_tmo",
+						   "node.session.timeo.replacement_timeout" };
+
+static const struct attribute credentials[] = {
+	{ kernel_session_read, "username", "node.session.auth.username" },
+	{ kernel_session_read, "password", "node.session.auth.password" },
+	{ kernel_session_read, "username_in", "node.session.auth.username_in" },
+	{ kernel_session_read, "password_in", "node.session.auth.password_in" },
 };
 
-static const char *const credentials[][2] = {
-	{ "username", "node.session.auth.username" },
-	{ "password", "node.session.auth.password" },
-	{ "username_in", "node.session.auth.username_in" },
-	{ "password_in", "node.session.auth.password_in" },
-};
-
-/* The kernel shows "(null)" for attributes that were never set. */
-static void read_keys(struct record *record, const char *directory, const char *const files[][2],
-		      size_t count)
+static void read_keys(struct record *record, const char *root, uint32_t sid,
+		      const struct attribute *attributes, size_t count)
 {
-	for (size_t i = 0; i < count; i++) {
-		cleanup(freep) char *value = machine_line("%s/%s", directory, files[i][0]);
+	for (const struct attribute *each = attributes; each < attributes + count; each++) {
+		const struct file_text value = each->read(root, sid, each->name);
 
-		if (value[0] && strcmp(value, "(null)") != 0 &&
-		    strcmp(value, record_get(record, files[i][1])) != 0)
-			record_set(record, files[i][1], value, NULL);
+		if (*value.text && strcmp(value.text, record_get(record, each->key)) != 0)
+			record_set(record, each->key, value.text, NULL);
 	}
 }
 
-/* Hardware iSCSI HBAs need no daemon for the logins that are stored in their flash. */
-static const char *transport_of(const char *root, const char *session)
+static void read_timers(struct record *record, const char *root, uint32_t sid)
 {
-	cleanup(freep) char *real = realpath(session, NULL);
-	const char *host = real ? strstr(real, "/host") : NULL;
-	cleanup(freep) char *driver = NULL;
-
-	if (!host)
-		return "tcp";
-	driver = machine_line("%s/sys/class/scsi_host/%.*s/proc_name", root,
-			      (int)strcspn(host + 1, "/"), host + 1);
-	if (strcmp(driver, "iscsi_iser") == 0)
-		return "iser";
-	return !driver[0] || strcmp(driver, "iscsi_tcp") == 0 ? "tcp" : "other";
+	read_keys(record, root, sid, timers, ARRAY_SIZE(timers));
+	files_each(disk, kernel_session_disks(root, sid))
+		if (!disk_is_path(disk))
+			read_keys(record, root, sid, &plain_disk_timer, 1);
 }
 
-static bool has_plain_disk(const char *session)
+static struct record *read_session(const char *root, uint32_t sid)
 {
-	glob_t disks = machine_find("%s/device/target*/*/block/sd*", session);
-	bool found = false;
-
-	for (size_t i = 0; i < disks.gl_pathc; i++)
-		found |= !disk_is_path(disks.gl_pathv[i]);
-	globfree(&disks);
-	return found;
-}
-
-/* A connection's name contains the number of its session: connection3:0. */
-static char *session_of(const char *root, const char *connection)
-{
-	const char *number = strrchr(connection, '/') + strlen("/connection");
-
-	return plan_format("%s/sys/class/iscsi_session/session%.*s", root,
-			   (int)strcspn(number, ":"), number);
-}
-
-static void read_timers(struct record *record, const char *root, const char *connection)
-{
-	cleanup(freep) char *session = session_of(root, connection);
-
-	read_keys(record, connection, connection_timers, ARRAY_SIZE(connection_timers));
-	read_keys(record, session, session_timers, ARRAY_SIZE(session_timers));
-	if (has_plain_disk(session))
-		read_keys(record, session, plain_disk_timers, ARRAY_SIZE(plain_disk_timers));
-}
-
-static struct record *read_session(const char *root, const char *connection)
-{
-	cleanup(freep) char *session = session_of(root, connection);
+	const struct file_text driver = kernel_session_driver(root, sid);
 	struct record *record = plan_check_alloc(record_new(RECORD_NODE));
 
-	read_keys(record, connection, connection_keys, ARRAY_SIZE(connection_keys));
-	read_keys(record, session, session_keys, ARRAY_SIZE(session_keys));
-	read_keys(record, session, credentials, ARRAY_SIZE(credentials));
-	record_set(record, "iface.transport_name", transport_of(root, session), NULL);
+	read_keys(record, root, sid, identity, ARRAY_SIZE(identity));
+	read_keys(record, root, sid, credentials, ARRAY_SIZE(credentials));
+	/* Hardware iSCSI HBAs need no daemon for the logins that are stored in their flash. */
+	if (strcmp(driver.text, "iser") == 0)
+		record_set(record, "iface.transport_name", "iser", NULL);
+	else if (!*driver.text || strcmp(driver.text, "tcp") == 0)
+		record_set(record, "iface.transport_name", "tcp", NULL);
+	else
+		record_set(record, "iface.transport_name", "other", NULL);
 	return record;
 }
 
@@ -148,15 +110,16 @@ static void copy_credentials(struct record *record, const struct record *session
 	    !record_get(session, "node.session.auth.password")[0])
 		return;
 	for (size_t i = 0; i < ARRAY_SIZE(credentials); i++)
-		record_set(record, credentials[i][1], record_get(session, credentials[i][1]), NULL);
+		record_set(record, credentials[i].key, record_get(session, credentials[i].key),
+			   NULL);
 }
 
 /*
  * Marks the records that match @session best. Returns whether there are any.
- * @connection: the sysfs directory from which they take the timers, or NULL
+ * @sid: the session from which they take the timers, or 0
  */
 static bool mark_records(struct record_list *list, struct node_binding *bindings,
-			 const struct record *session, const char *root, const char *connection)
+			 const struct record *session, const char *root, uint32_t sid)
 {
 	int best = 0;
 
@@ -172,59 +135,49 @@ static bool mark_records(struct record_list *list, struct node_binding *bindings
 		bindings[i].iface_matches |= same_value(list->records[i], session,
 							"iface.iscsi_ifacename");
 		copy_credentials(list->records[i], session);
-		if (connection)
-			read_timers(list->records[i], root, connection);
+		if (sid != 0)
+			read_timers(list->records[i], root, sid);
 	}
 	return best > 0;
 }
 
-static bool needs_record(const struct record *session, const char *root, const char *connection)
+static bool needs_record(const struct record *session, const char *root, uint32_t sid)
 {
-	cleanup(freep) char *dir = session_of(root, connection);
-	char mark[256];
-
-	return !session_mark_read(dir, mark, sizeof(mark)) &&
+	return !*kernel_session_mark(root, sid).text &&
 	       strcmp(record_get(session, "iface.transport_name"), "other") != 0 &&
-	       record_get(session, "node.name")[0];
+	       *record_get(session, "node.name") && *record_get(session, "node.conn[0].address");
 }
 
 static uint32_t longest_disk_timeout_s(const char *root)
 {
-	glob_t files = machine_find("%s/sys/class/iscsi_session/*/device/target*/*/timeout", root);
 	uint32_t longest_s = 0;
 
-	for (size_t i = 0; i < files.gl_pathc; i++) {
-		cleanup(freep) char *text = machine_line("%s", files.gl_pathv[i]);
-
-		longest_s = MAX_OF(longest_s, (uint32_t)atoi(text));
-	}
-	globfree(&files);
+	files_each(file, files_find("%s/sys/class/iscsi_session/*/device/target*/*/timeout", root))
+		longest_s = MAX_OF(longest_s, (uint32_t)file_number(file_line("%s", file), 0));
 	return longest_s;
 }
 
 struct node_binding *running_match(const char *root, struct record_list *list)
 {
-	glob_t connections = machine_find("%s/sys/class/iscsi_connection/connection*", root);
+	const size_t count = files_count(kernel_sessions_list(root));
 	const uint32_t disk_timeout_s = longest_disk_timeout_s(root);
-	const size_t capacity = list->count + connections.gl_pathc + 1;
+	const size_t capacity = list->count + count + 1;
 	struct node_binding *bindings = plan_check_alloc(calloc(capacity, sizeof(*bindings)));
 	/* After the migration, the sessions have the timers that pathd has set. */
-	const bool has_iscsid = connections.gl_pathc > 0 && conflict_find_process(root, "iscsid") &&
+	const bool has_iscsid = count > 0 && conflict_find_process(root, "iscsid") &&
 				(!conflict_find_process(root, "pathd") ||
 				 import_stage(root) == IMPORT_KEPT_ISCSID);
 
 	list->records =
 		plan_check_alloc(reallocarray(list->records, capacity, sizeof(*list->records)));
-	for (size_t i = 0; i < connections.gl_pathc; i++) {
-		cleanup(record_freep) struct record *session =
-			read_session(root, connections.gl_pathv[i]);
-		const char *timers = has_iscsid ? connections.gl_pathv[i] : NULL;
+	kernel_sessions_each(sid, root) {
+		cleanup(record_freep) struct record *session = read_session(root, sid);
 
-		if (mark_records(list, bindings, session, root, timers) ||
-		    !needs_record(session, root, connections.gl_pathv[i]))
+		if (mark_records(list, bindings, session, root, has_iscsid ? sid : 0) ||
+		    !needs_record(session, root, sid) || list->count == capacity)
 			continue;
-		if (timers)
-			read_timers(session, root, timers);
+		if (has_iscsid)
+			read_timers(session, root, sid);
 		/* Such a session usually comes from an initramfs. */
 		record_set(session, "node.startup", "onboot", NULL);
 		bindings[list->count].in_use = true;
@@ -234,6 +187,5 @@ struct node_binding *running_match(const char *root, struct record_list *list)
 		bindings[i].record = list->records[i];
 		bindings[i].disk_timeout_s = disk_timeout_s;
 	}
-	globfree(&connections);
 	return bindings;
 }

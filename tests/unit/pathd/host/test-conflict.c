@@ -370,6 +370,7 @@ static void config_dir_replaces_the_dropin_directory(void **state)
 
 static void service_started_later_is_reported_with_hint(void **state)
 {
+	char link[512];
 	struct fault found[CONFLICT_SERVICES];
 
 	conflict_check_services(*state, false, found);
@@ -383,12 +384,13 @@ static void service_started_later_is_reported_with_hint(void **state)
 	put_file(*state, "run/systemd/units/invocation:open-iscsi.service", "");
 	conflict_check_services(*state, false, found);
 	assert_int_equal(found[0].code, -EBUSY);
-	put_file(*state, "sys/class/iscsi_session/session1/device/uevent", "");
-	put_file(*state, "sys/class/iscsi_session/session1/iscsi_host/host1/initiatorname", "\n");
+	put_file(*state, "sys/class/iscsi_session/.folder", "");
+	snprintf(link, sizeof(link), "%s/sys/class/iscsi_session/session1", (char *)*state);
+	assert_int_equal(symlink("../../devices/host1/session1/iscsi_session/session1", link), 0);
+	put_file(*state, "sys/class/iscsi_host/host1/initiatorname", "\n");
 	conflict_check_services(*state, false, found);
 	assert_int_equal(found[1].code, 0); /* the only session belongs to iscsid */
-	put_file(*state, "sys/class/iscsi_session/session1/iscsi_host/host1/initiatorname",
-		 "pathd:800000000001:0:1\n");
+	put_file(*state, "sys/class/iscsi_host/host1/initiatorname", "pathd:800000000001:0:1\n");
 	conflict_check_services(*state, false, found);
 	assert_int_equal(found[1].code, -EBUSY);
 	assert_non_null(strstr(found[1].text, "daemon-reload")); /* the message is not truncated */

@@ -24,7 +24,7 @@ static const char devices[] =
 	"device sda 8:0 '' && device dm-0 254:0 mpath-3600a sda && device dm-1 254:1 pathd-3600b && "
 	"device dm-2 254:2 mpath-3600c && device dm-3 254:3 part1-mpath-3600a dm-0 && "
 	"device md0 9:0 '' dm-1 dm-2 && mkdir md0/md0p1 && echo 1 >md0/md0p1/partition && "
-	"device dm-4 254:4 LVM-abc md0/md0p1 && cd ../../.. && touch dev/dm-0 && ln -s ../dm-0 dev/mapper/one";
+	"ln -s md0/md0p1 . && device dm-4 254:4 LVM-abc md0p1 && cd ../../.. && touch dev/dm-0 && ln -s ../dm-0 dev/mapper/one";
 
 struct row {
 	const char *name;

@@ -33,18 +33,19 @@ int64_t __wrap_block_file_system_id(const char *name)
 									 : devices.file_system_id;
 }
 
-void __wrap_block_visit_lower(const char *name, void (*visit)(void *owner, const char *name),
-			      void *owner)
+void __wrap_block_visit_lower(const char *root, const char *name,
+			      void (*visit)(void *owner, const char *name), void *owner)
 {
 	visit(owner, name);
 	if (strncmp(name, UPPER_DEVICE, strlen(UPPER_DEVICE)) == 0)
 		visit(owner, devices.volume);
 }
 
-bool __wrap_disk_find_user(struct disk_uses *uses, const char *dir, char *text, size_t size)
+enum disk_user __wrap_disk_find_user(struct disk_uses *uses, const char *name, unsigned int kinds,
+				     char *text, size_t size)
 {
 	snprintf(text, size, "mounted at /mnt");
-	return devices.has_user;
+	return devices.has_user ? DISK_USER_MOUNT : DISK_USER_NONE;
 }
 
 bool __wrap_deleted_disk_has_user(const char *name, dev_t device, uint64_t since_ms)

@@ -575,6 +575,17 @@ void fixture_make_kernel_plane(struct fixture *fixture)
 {
 	the_fixture = fixture;
 	fixture->ops = fixture_plane;
+	fixture->ops.traits = (struct plane_traits){
+		.has_block_devices = true,
+		.outlives_daemon = true,
+		.refuses_removal = true,
+		.releases_luns_together = true,
+		.has_own_retries = true,
+		.sets_up_luns = true,
+		.has_path_selectors = true,
+		.samples_counters = true,
+		.has_iser = true,
+	};
 	fixture->ops.host = &fixture->host;
 	fixture->no_unacked_writes = true;
 	fixture->ops.open = kernel_open;

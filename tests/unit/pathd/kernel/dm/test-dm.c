@@ -369,10 +369,6 @@ bool holder_is_other_disk(dev_t device, uint64_t sequence)
 	return other;
 }
 
-void holder_visit_maps(dev_t device, void (*visit)(void *owner, const char *uuid), void *owner)
-{
-}
-
 bool holder_find_map(dev_t device, bool (*fits)(void *owner, const char *uuid), void *owner,
 		     char *text, size_t size)
 {

@@ -27,6 +27,7 @@ static const char tree[] =
 	"target() { mkdir -p sys/devices/$1 && ln -s ../../../devices/$1 sys/bus/scsi/devices; }\n"
 	"session() {\n"
 	"  s=sys/class/iscsi_session/session$1 c=sys/class/iscsi_connection/connection$1:0\n"
+	"  d=devices/host3/session$1/iscsi_session; mkdir -p sys/$d ${s%/*}; ln -s ../../$d $s\n"
 	"  put $s/targetname $2; put $s/tpgt $4; put $s/state LOGGED_IN; put $s/recovery_tmo 120\n"
 	"  put $s/initiatorname '(null)'; put $c/persistent_address $3; put $c/persistent_port 3260\n"
 	"}\n"

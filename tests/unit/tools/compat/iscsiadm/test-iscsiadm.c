@@ -624,7 +624,7 @@ static void run_before(const char *lines, FILE *dev_null)
 		assert_int_equal(run(line, dev_null, dev_null), 0);
 }
 
-#define DISK "class/scsi_host/host7/device/session3/target7:0:0/7:0:0:1"
+#define DISK "sys/class/scsi_host/host7/device/session3/target7:0:0/7:0:0:1"
 
 /* Creates the sysfs attributes of session 3 below @root. */
 static void create_sysfs(const char *root)
@@ -632,13 +632,13 @@ static void create_sysfs(const char *root)
 	char command[600];
 
 	snprintf(command, sizeof(command),
-		 "cd %s && mkdir -p class/iscsi_session/session3 " DISK "/block/sdb && "
-		 "echo blocked >" DISK "/state && echo running >class/scsi_host/host7/state && "
-		 "cd class/iscsi_session/session3 && echo 6 >recovery_tmo && "
+		 "cd %s && mkdir -p sys/class/iscsi_session/session3 " DISK "/block/sdb && "
+		 "echo blocked >" DISK "/state && echo running >sys/class/scsi_host/host7/state && "
+		 "cd sys/class/iscsi_session/session3 && echo 6 >recovery_tmo && "
 		 "echo 7 >tgt_reset_tmo && echo 8 >lu_reset_tmo && echo 9 >abort_tmo",
 		 root);
 	assert_int_equal(system(command), 0);
-	setenv("PATHD_SYSFS", root, 1);
+	setenv("PATHD_SYSFS_ROOT", root, 1);
 }
 
 static void check_row(void **state)
@@ -703,13 +703,13 @@ static void check_scan(const char *which, const char *expected)
 	assert_non_null(mkdtemp(dir));
 	snprintf(text, sizeof(text), "mkdir -p %s/" DISK " && touch %s/" DISK "/rescan", dir, dir);
 	assert_int_equal(system(text), 0);
-	setenv("PATHD_SYSFS", dir, 1);
+	setenv("PATHD_SYSFS_ROOT", dir, 1);
 	snprintf(line, sizeof(line), "-m session -r %s -R", which);
 	assert_int_equal(run(line, dev_null, dev_null), 0);
-	unsetenv("PATHD_SYSFS");
+	unsetenv("PATHD_SYSFS_ROOT");
 	fclose(dev_null);
 	free(fake_pathd_stop(daemon));
-	snprintf(text, sizeof(text), "%s/class/scsi_host/host7/scan", dir);
+	snprintf(text, sizeof(text), "%s/sys/class/scsi_host/host7/scan", dir);
 	scan = fopen(text, "r");
 	if (scan) {
 		assert_non_null(fgets(written, sizeof(written), scan));

@@ -123,7 +123,7 @@ static void put_healthy_host(const char *root)
  */
 static void put_session(const char *root, const char *mark)
 {
-	put(root, SESSION "/../iscsi_host/host3/initiatorname", mark);
+	put(root, "sys/class/iscsi_host/host3/initiatorname", mark);
 	put(root, SESSION "/iscsi_session/session1/targetname", "iqn.2026-01.org.example:t\n");
 	put(root, SESSION "/iscsi_session/session1/recovery_tmo", "6\n");
 	put(root, SESSION "/iscsi_session/session1/state", "LOGGED_IN\n");
@@ -628,7 +628,7 @@ static void offload_session_needs_iscsid_unless_its_firmware_logs_in(void **stat
 {
 	put_healthy_host(*state);
 	put_session(*state, "be2iscsi.00:00:5e:00:53:01.ipv4.0\n");
-	put(*state, "sys/devices/platform/host3/scsi_host/host3/proc_name", "be2iscsi\n");
+	put(*state, "sys/class/scsi_host/host3/proc_name", "be2iscsi\n");
 	put(*state, SESSION "/iscsi_session/session1/creator", "813\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL
@@ -725,7 +725,8 @@ static void wrong_permissions_and_udev_rules_are_reported(void **state)
 	set_mode(*state, "var/lib/pathd/secret.key", 0640);
 	put(*state, "proc/self/mountinfo",
 	    "22 1 8:1 / / rw - ext4 /dev/sda1 rw\n23 22 254:2 / /var rw - ext4 /dev/dm-2 rw\n");
-	put(*state, "sys/dev/block/254:2/dm/uuid", "mpath-36001405\n");
+	put_link(*state, "sys/dev/block/254:2", "../../class/block/dm-2");
+	put(*state, "sys/class/block/dm-2/dm/uuid", "mpath-36001405\n");
 	check(*state, "/nowhere", STATUS_FAILED,
 	      NO_DAEMON("/nowhere") WOULD_RUN_KERNEL GOOD_KERNEL NO_CONFLICTS
 	      "ok: udev: running\n"
@@ -932,9 +933,11 @@ static void no_path_of_every_section_is_checked(void **state)
 static void state_directory_on_a_volume_on_a_map_is_reported(void **state)
 {
 	put(*state, "proc/self/mountinfo", "22 1 254:3 / / rw - ext4 /dev/mapper/vg-root rw\n");
-	put(*state, "sys/dev/block/254:3/dm/uuid", "LVM-abc\n");
+	put_link(*state, "sys/dev/block/254:3", "../../class/block/dm-3");
+	put(*state, "sys/class/block/dm-3/dm/uuid", "LVM-abc\n");
+	put(*state, "sys/class/block/dm-2/dm/uuid", "mpath-36001405\n");
 	assert_string_equal(finding(*state, "warning: /var/lib/pathd"), "");
-	put(*state, "sys/dev/block/254:3/slaves/dm-2/dm/uuid", "mpath-36001405\n");
+	put(*state, "sys/class/block/dm-3/slaves/dm-2", "");
 	assert_string_not_equal(finding(*state, "warning: /var/lib/pathd"), "");
 }
 

@@ -68,6 +68,16 @@ static void put_file(const char *root, const char *name, const char *text)
 	fclose(file);
 }
 
+/* Creates the directory @target too. Both are relative to @root. */
+static void put_link(const char *root, const char *name, const char *target)
+{
+	char command[1024];
+
+	snprintf(command, sizeof(command), "cd %s && mkdir -p %s $(dirname %s) && ln -s $PWD/%s %s",
+		 root, target, name, target, name);
+	assert_int_equal(system(command), 0);
+}
+
 static void put_node(const char *root, const char *address, const char *lines)
 {
 	char name[256], text[1024];
@@ -612,10 +622,10 @@ static void chap_option_of_an_earlier_import_is_kept(void **state)
 
 static void running_session_supplies_missing_login_and_secret(void **state)
 {
-	const char *mark = "sys/class/iscsi_session/session3/iscsi_host/host3/initiatorname";
+	const char *mark = "sys/class/iscsi_host/host3/initiatorname";
 
+	put_link(*state, "sys/class/iscsi_session/session3", "sys/devices/host3/session3");
 	put_session(*state, "default\n", "a #secret= b\n");
-	put_file(*state, "sys/class/iscsi_session/session3/device/uevent", "");
 	put_file(*state, mark, "pathd:400001370000:0:0001\n");
 	assert_has(*state, LOGIN, false);
 	put_file(*state, mark, "(null)\n");
@@ -1136,8 +1146,20 @@ static void blacklisted_non_iscsi_lun_with_two_paths_is_excluded(void **state)
 		assert_null(strstr(plan.lines[i].how, "no numeric WWID"));
 }
 
-#define SESSION_DISK(session, lun, name) \
-	"sys/class/iscsi_session/session" #session "/device/target3:0:0/3:0:0:" #lun "/block/" name
+/* Creates a disk of a session, with one file in its sysfs directory. */
+static void put_session_disk(const char *root, int sid, const char *name, const char *file,
+			     const char *text)
+{
+	char link[200], dir[100], path[200];
+
+	snprintf(dir, sizeof(dir), "sys/class/block/%s", name);
+	snprintf(link, sizeof(link),
+		 "sys/class/iscsi_session/session%d/device/target3:0:0/3:0:0:%d/block/%s", sid,
+		 name[2], name);
+	put_link(root, link, dir);
+	snprintf(path, sizeof(path), "%s/%s", dir, file);
+	put_file(root, path, text);
+}
 
 static bool is_reported(const struct plan *plan, const char *disk)
 {
@@ -1153,18 +1175,19 @@ static void used_plain_disks_are_reported_if_their_session_can_have_maps(void **
 	cleanup(plan_free) struct plan plan = { .keeps_iscsid = true }, takeover = { 0 };
 
 	/* LVM, a path, an unused disk, and a second disk of a btrfs file system. */
-	put_file(*state, SESSION_DISK(1, 0, "sdb") "/holders/dm-1/dm/uuid", "LVM-abc\n");
-	put_file(*state, SESSION_DISK(1, 1, "sdc") "/holders/dm-0/dm/uuid", "mpath-" WWID "\n");
-	put_file(*state, SESSION_DISK(1, 2, "sdd") "/dev", "8:48\n");
-	put_file(*state, SESSION_DISK(1, 3, "sde") "/dev", "8:64\n");
+	put_session_disk(*state, 1, "sdb", "holders/dm-1/dm/uuid", "LVM-abc\n");
+	put_session_disk(*state, 1, "sdc", "holders/dm-0/dm/uuid", "mpath-" WWID "\n");
+	put_session_disk(*state, 1, "sdd", "dev", "8:48\n");
+	put_session_disk(*state, 1, "sde", "dev", "8:64\n");
 	put_file(*state, "sys/fs/btrfs/1234/devices/sde/dev", "8:64\n");
 	/* A path of a map that pathd has created alongside multipathd. */
-	put_file(*state, SESSION_DISK(1, 4, "sdi") "/holders/dm-2/dm/uuid", "pathd-3600b\n");
+	put_session_disk(*state, 1, "sdi", "holders/dm-2/dm/uuid", "pathd-3600b\n");
 	/* A mounted partition, and an unused disk that gets the session's first map. */
-	put_file(*state, SESSION_DISK(2, 0, "sdf") "/sdf1/dev", "8:81\n");
-	put_file(*state, SESSION_DISK(2, 1, "sdg") "/dev", "8:96\n");
+	put_session_disk(*state, 2, "sdf", "sdf1/dev", "8:81\n");
+	put_link(*state, "sys/class/block/sdf1", "sys/class/block/sdf/sdf1");
+	put_session_disk(*state, 2, "sdg", "dev", "8:96\n");
 	/* A mounted disk that has its session to itself. */
-	put_file(*state, SESSION_DISK(3, 0, "sdh") "/dev", "8:112\n");
+	put_session_disk(*state, 3, "sdh", "dev", "8:112\n");
 	put_file(*state, "proc/self/mountinfo",
 		 "30 1 8:81 / /a rw - ext4 /dev/sdf1 rw\n31 1 8:112 / /b rw - ext4 /dev/sdh rw\n");
 	free(import(*state, &plan));
@@ -1189,8 +1212,8 @@ static void disk_that_a_process_has_open_is_reported(void **state)
 	snprintf(link, sizeof(link), "%s/proc/9999999/fd/3", (char *)*state);
 	if (mknod(node, S_IFBLK, makedev(8, 64)) < 0)
 		skip(); /* needs CAP_MKNOD */
-	put_file(*state, SESSION_DISK(1, 0, "sdd") "/dev", "8:48\n");
-	put_file(*state, SESSION_DISK(1, 1, "sde") "/dev", "8:64\n");
+	put_session_disk(*state, 1, "sdd", "dev", "8:48\n");
+	put_session_disk(*state, 1, "sde", "dev", "8:64\n");
 	put_file(*state, "proc/9999999/fd/0", "");
 	assert_int_equal(symlink(node, link), 0);
 	free(import(*state, &plan));
@@ -1206,11 +1229,11 @@ static void mounted_disk_stays_plain_or_is_reported(void **state)
 		 "iqn.2026-01.org.example:a\n");
 	put_file(*state, "sys/class/iscsi_session/session2/targetname",
 		 "iqn.2026-01.org.example:a\n");
-	put_file(*state, SESSION_DISK(1, 0, "sdb") "/dev", "8:16\n");
+	put_session_disk(*state, 1, "sdb", "dev", "8:16\n");
 	put_file(*state, "proc/self/mountinfo", "30 1 8:16 / /a rw - ext4 /dev/sdb rw\n");
 	free(import(*state, &plan));
 	assert_true(is_reported(&plan, "sdb"));
-	put_file(*state, SESSION_DISK(1, 0, "sdb") "/device/wwid", "naa.5000\n");
+	put_file(*state, "sys/class/block/sdb/device/wwid", "naa.5000\n");
 	assert_has(*state, "[map 35000]\nuse = no\n", true);
 	/* In strict mode, the WWID list keeps an unused disk plain. */
 	put_file(*state, "proc/self/mountinfo", "");
@@ -1493,8 +1516,8 @@ static void plain_disk_stays_plain_after_a_reconversion_although_it_is_idle(void
 
 	put_file(*state, "sys/class/iscsi_session/session1/targetname", TARGET "\n");
 	put_file(*state, "sys/class/iscsi_session/session2/targetname", TARGET "\n");
-	put_file(*state, SESSION_DISK(1, 0, "sdb") "/dev", "8:16\n");
-	put_file(*state, SESSION_DISK(1, 0, "sdb") "/device/wwid", "naa.5000\n");
+	put_session_disk(*state, 1, "sdb", "dev", "8:16\n");
+	put_file(*state, "sys/class/block/sdb/device/wwid", "naa.5000\n");
 	put_file(*state, "proc/self/mountinfo", "30 1 8:16 / /a rw - ext4 /dev/sdb rw\n");
 	migrate(*state, NULL);
 	put_file(*state, "proc/self/mountinfo", "");
