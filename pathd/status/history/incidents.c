@@ -124,13 +124,18 @@ static void add_problem(struct json_object *problems, const struct incident_memb
 	const uint64_t key = record_key(member->record);
 	struct json_object *problem = nullptr;
 
-	for (size_t i = 0; i < json_object_array_length(problems) && !problem; i++)
-		if (record_key(json_object_array_get_idx(problems, i)) == key)
-			problem = json_object_array_get_idx(problems, i);
+	for (size_t i = 0; i < json_object_array_length(problems) && !problem; i++) {
+		struct json_object *other = json_object_array_get_idx(problems, i);
+
+		if (record_key(other) == key &&
+		    get_number(other, "transient") == member->is_transient)
+			problem = other;
+	}
 	if (!problem) {
 		problem = json_object_new_object();
 		put_number(problem, "id", get_number(member->record, "id"));
-		put_flag(problem, "transient", true);
+		if (member->is_transient)
+			put_flag(problem, "transient", true);
 		json_object_array_add(problems, problem);
 	}
 	copy_members(problem, member->record, diagnosis);
@@ -138,8 +143,6 @@ static void add_problem(struct json_object *problems, const struct incident_memb
 	record_set_number(problem, "occurrences",
 			  get_number(problem, "occurrences") +
 				  get_number(member->record, "occurrences"));
-	if (!member->is_transient)
-		json_object_object_del(problem, "transient");
 }
 
 static void add_effects(struct json_object *incident, struct json_object *record)

@@ -32,7 +32,7 @@ equals "the cable is one series of the metrics" "$(metrics | grep -c '^pathd_inc
 nap 400
 check "the history counts the losses" grep -E 'interface i2: has lost its carrier 6 times$' <(ctl history)
 equals "the series ends" "$(metrics | grep -c '^pathd_incident{')" 0
-equals "the cable is one warning in the log" "$(tail -n +$((warnings + 1)) "$work/pathd.log" | cut -d: -f2,3)" " incident 1: interface i2"
+equals "the cable is one incident in the log, with a warning for its loss and one for its flapping" "$(tail -n +$((warnings + 1)) "$work/pathd.log" | cut -d: -f2,3 | uniq -c | xargs)" "2 incident 1: interface i2"
 kill_pathd
 start_pathd
 check_json "the next daemon lists it with its effect" 0 '[.incidents[] | select(.what != "pathd") | [.object, .volume_count, .paths_usable, .errors, .end_us > .start_us]] ==
@@ -48,7 +48,7 @@ nap 10
 ctl history >&2
 check "the history of a mount point shows how long I/O waited" \
 	grep -E 'had as few as 0 of 2 paths; I/O waited up to about [12][0-9]s \(/run/db\); no I/O error was seen' <(ctl history /run/db)
-check_json "--since omits the earlier incident" 0 '[.incidents[].id] == [2, 3]' ctl history --since 2min
+check_json "--since omits the earlier incident" 0 '[.incidents[].kind] == ["node", "target"]' ctl history --since 2min
 nap 100
 
 # ---- both connections break while pathd is dead ----

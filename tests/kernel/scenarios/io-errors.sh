@@ -84,7 +84,7 @@ scripted heal 1
 check "that read completes" wait $reader
 is_ok 4 "the stall has ended"
 check_json "the history has the stall and its length" 0 \
-	"any(.incidents[]; .event == \"io-stalled\" and .waited_on == \"$plain\" and .longest_wait_ms > 7000)" ctl history
+	"any(.incidents[]; any((.problems // [.])[]; .event == \"io-stalled\") and .waited_on == \"$plain\" and .longest_wait_ms > 7000)" ctl history
 
 for type in "${@:-ext4}"; do
 	dmsetup create volume --table "0 $((mib << 11)) linear $device 0"
