@@ -273,6 +273,24 @@ static void report_left_to_client(struct manager *manager,
 	}
 }
 
+static void warn_of_cluster_disks(const struct manager *manager,
+				  const struct manager_session_selector *which,
+				  struct command *command)
+{
+	struct manager_part warning = {
+		.detail =
+			"this is a cluster disk, so this node cannot fence until it logs in again",
+		.warning = true,
+	};
+	const struct map *map;
+
+	list_for_each(map, &manager->maps->all, node) {
+		warning.object = map->record->stored.name;
+		if (map->record->cluster_role != STORE_DISK_PLAIN && loses_last_path(map, which))
+			command_report(command, &warning);
+	}
+}
+
 /* With @force, sessions do not wait for their write drain. */
 static void log_out(struct manager *manager, const struct manager_session_selector *which,
 		    bool force, struct command *command)
@@ -627,6 +645,7 @@ int manager_logout(struct manager *manager, const struct manager_session_selecto
 	if (code < 0)
 		return code;
 	command = command_new(manager, reply);
+	warn_of_cluster_disks(manager, which, command);
 	if (!force && must_wait_for_users(manager, which)) {
 		wait_for_users(manager, which, command);
 		return 0;

@@ -257,12 +257,27 @@ void call_slow_subscriber(struct call *call)
 
 /* ---- manager commands ---- */
 
+static struct json_object *extra_members(struct call *call)
+{
+	if (!call->extra_members)
+		call->extra_members = json_object_new_object();
+	return call->extra_members;
+}
+
 static void on_partial_result(void *owner, const struct manager_part *part)
 {
 	struct call *call = owner;
 	struct json_object *result = json_object_new_object();
 
 	put_text(result, "what", part->object);
+	if (part->warning) {
+		if (!json_object_object_get(extra_members(call), "warnings"))
+			put(call->extra_members, "warnings", json_object_new_array());
+		put_text(result, "reason", part->detail);
+		json_object_array_add(json_object_object_get(call->extra_members, "warnings"),
+				      result);
+		return;
+	}
 	put_flag(result, "ok", !part->fault);
 	put_text_if(result, "detail", part->detail);
 	if (part->has_session)
@@ -275,13 +290,6 @@ static void on_partial_result(void *owner, const struct manager_part *part)
 	if (part->fault)
 		put(result, "fault", fault_json(part->object, part->fault));
 	json_object_array_add(call->results, result);
-}
-
-static struct json_object *extra_members(struct call *call)
-{
-	if (!call->extra_members)
-		call->extra_members = json_object_new_object();
-	return call->extra_members;
 }
 
 /* For a command with a single result, record only whether it was unchanged or deferred. */
@@ -358,18 +366,10 @@ struct manager_reply call_await_parts(struct call *call, const char *kind, const
 static void on_change(void *owner, const struct manager_part *part)
 {
 	struct call *call = owner;
-	struct json_object *warning;
 
-	if (!part->warning) {
-		on_partial_result(call, part);
-		if (!part->unchanged)
-			put_flag(call->extra_members, "changed", true);
-		return;
-	}
-	warning = json_object_new_object();
-	put_text(warning, "what", part->object);
-	put_text(warning, "reason", part->detail);
-	json_object_array_add(json_object_object_get(call->extra_members, "warnings"), warning);
+	on_partial_result(call, part);
+	if (!part->warning && !part->unchanged)
+		put_flag(call->extra_members, "changed", true);
 }
 
 struct manager_reply call_await_changes(struct call *call)

@@ -220,7 +220,7 @@ static const struct cause_row rows[] = {
 	  "`pathctl history` shows whether the network or the LUN has caused them; pathd uses the "
 	  "paths again once they stay healthy" },
 	{ CAUSE_PATH_DISABLED, 0, "path-disabled", "Failed", CAUSE_STATUS_FAILED,
-	  "find the path with `pathctl path list`, and enable it with `pathctl path reinstate`" },
+	  "find the path (`pathctl path list`), and enable it with `pathctl path reinstate`" },
 	{ CAUSE_PATH_NOT_READY, 0, "path-not-ready", "Failed", CAUSE_STATUS_FAILED,
 	  "if this persists, see what the paths wait for (`pathctl path list`)" },
 	{ CAUSE_RESERVATION_COMMAND_FAILED, 0, "reservation-command-failed", "Failed",

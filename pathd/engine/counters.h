@@ -32,6 +32,7 @@ struct map_counters {
 	uint32_t queued;
 	uint32_t longest_ms;
 	uint64_t ios;
+	uint64_t waited_ns;
 	uint64_t errors;
 	uint64_t retries;
 };

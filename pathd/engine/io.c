@@ -15,6 +15,7 @@ void io_start(struct worker *worker, struct engine_map *map, struct io *io)
 	io->map = map;
 	io->sequence = ++worker->sequence;
 	io->started_ms = worker->clock.now_ms;
+	io->started_ns = worker->clock.now_ns;
 	io->attempts = (struct dsm_attempts){ 0 };
 	io->retried = false;
 	io->task.interrupted = false;
@@ -40,6 +41,7 @@ static bool count_finish(struct worker *worker, struct engine_map *map, const st
 	const uint64_t took_ms = worker->clock.now_ms - io->started_ms;
 
 	counter_add(map->counters.inflight, (uint32_t)-1);
+	counter_add(map->counters.waited_ns, worker->clock.now_ns - io->started_ns);
 	if (took_ms > counter_get(map->counters.longest_ms))
 		counter_set(map->counters.longest_ms, (uint32_t)took_ms);
 	return error || took_ms > PLANE_STALL_MS;

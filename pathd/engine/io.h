@@ -84,7 +84,7 @@ struct io {
 	struct link_task task;
 	struct engine_path *path; /* most recently chosen; NULL before the first choice */
 	uint64_t sequence;        /* increases with each io_start() */
-	uint64_t started_ms;
+	uint64_t started_ms, started_ns;
 	uint64_t sent_ns; /* time of the most recent send */
 	uint64_t at_ms;   /* delayed: wake-up time */
 	struct io_deadline deadline;

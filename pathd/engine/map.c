@@ -440,10 +440,12 @@ bool engine_map_stats(struct plane *plane, uint32_t map_id, bool reset_longest,
 		.inflight = counter_get(map->counters.inflight),
 		.queued = counter_get(map->counters.queued),
 		.ios = counter_get(map->counters.ios),
+		.waited_us = counter_get(map->counters.waited_ns) / 1000,
 		.errors = counter_get(map->counters.errors),
 		.retries = counter_get(map->counters.retries),
 		.longest_ms = counter_get(map->counters.longest_ms),
 	};
+	out->completed = out->ios - MIN_OF(out->ios, (uint64_t)out->inflight);
 	if (reset_longest)
 		counter_set(map->counters.longest_ms, 0);
 	return true;

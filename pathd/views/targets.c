@@ -51,6 +51,11 @@ struct json_object *manager_describe_portals(struct manager *manager)
 
 /* ---- targets ---- */
 
+struct portal_counts {
+	size_t usable, logged_in, down; /* down: it has a session that should be up */
+	size_t logins, persistent;
+};
+
 /* A target that pathd knows, that other initiators know, or both. */
 struct target_view {
 	const char *name;
@@ -58,6 +63,7 @@ struct target_view {
 	const struct adapter_targets *adapters;
 	struct json_object *portals;
 	struct json_object *mechanisms;
+	struct portal_counts *counts;
 };
 
 static bool logged_in_at(const struct target_view *view, const struct iscsi_address *address,
@@ -81,6 +87,45 @@ static bool logged_in_at(const struct target_view *view, const struct iscsi_addr
 	return false;
 }
 
+static const struct session *session_at(const struct target *target, const char *portal)
+{
+	const struct session *session, *found = NULL;
+
+	/* One that is down says more than the others. */
+	list_for_each(session, &target->sessions, of_target)
+		if (strcmp(session->identity.portal, portal) == 0 &&
+		    (!found || session->nexus.number == 0))
+			found = session;
+	return found;
+}
+
+static bool has_persistent_login(const struct target *target, const struct iscsi_address *address)
+{
+	const struct login_record *record;
+
+	list_for_each(record, &target->login_records, of_target)
+		if (iscsi_address_equal(&record->address, address))
+			return true;
+	return false;
+}
+
+/* Adds what pathd's own logins say about a portal, and counts them. */
+static void put_login(struct json_object *out, const struct target_view *view,
+		      const struct iscsi_address *address, const char *portal)
+{
+	const struct session *session = view->target ? session_at(view->target, portal) : NULL;
+	const bool is_persistent = view->target && has_persistent_login(view->target, address);
+
+	put_flag(out, "persistent", is_persistent);
+	view->counts->logins += session || is_persistent;
+	view->counts->persistent += is_persistent;
+	if (!session || session->nexus.number != 0)
+		return;
+	put_text(out, "error",
+		 *session->retry.fault.text ? session->retry.fault.text : "logging in");
+	view->counts->down += !session->nexus.presence.acknowledged;
+}
+
 static bool is_listed(struct json_object *portals, const char *text)
 {
 	for (size_t i = 0; i < json_object_array_length(portals); i++) {
@@ -100,6 +145,7 @@ static void add_address(const struct target_view *view, const struct target_inst
 	struct json_object *portals = view->portals;
 	struct json_object *out;
 	char text[ISCSI_ADDRESS_TEXT_SIZE];
+	const char *unusable;
 	bool logged_in;
 
 	iscsi_address_format(address, false, text);
@@ -111,8 +157,11 @@ static void add_address(const struct target_view *view, const struct target_inst
 	put_number(out, "tag", address->has_tag ? address->tag : 0);
 	put_text(out, "mechanism", mechanism);
 	put_flag(out, "logged_in", logged_in);
-	put_text(out, "unusable_reason",
-		 instance ? address_unusable_reason(instance->target, address, logged_in) : "");
+	unusable = instance ? address_unusable_reason(instance->target, address, logged_in) : NULL;
+	put_text(out, "unusable_reason", unusable);
+	put_login(out, view, address, text);
+	view->counts->usable += !unusable || !*unusable;
+	view->counts->logged_in += logged_in;
 	json_object_array_add(portals, out);
 }
 
@@ -157,6 +206,27 @@ static void add_instances(const struct target_view *view)
 	}
 }
 
+/* Sessions and persistent logins remain if the portal that has reported the target is removed. */
+static void add_logins(const struct target_view *view)
+{
+	const struct login_record *record;
+	const struct session *session;
+
+	list_for_each(session, &view->target->sessions, of_target)
+		add_address(view, NULL, "login", &session->identity.address);
+	list_for_each(record, &view->target->login_records, of_target)
+		add_address(view, NULL, "login", &record->address);
+}
+
+static const char *state_of(const struct portal_counts *counts)
+{
+	if (counts->down > 0)
+		return counts->logged_in > 0 ? "degraded" : "failed";
+	if (counts->logged_in == 0)
+		return "logged_out";
+	return counts->logged_in < counts->usable ? "partial" : "ok";
+}
+
 /* Finds the options that a login would inherit if the command specified none. */
 static void find_options(const struct target *target, struct store_options *options)
 {
@@ -174,8 +244,10 @@ static struct json_object *describe_target(struct manager *manager, const char *
 					   const struct adapter_targets *adapters)
 {
 	const struct target *target = target_find(manager, name);
-	const struct target_view view = { name, target, adapters, json_object_new_array(),
-					  json_object_new_array() };
+	struct portal_counts counts = { 0 };
+	const struct target_view view = {
+		name, target, adapters, json_object_new_array(), json_object_new_array(), &counts
+	};
 	struct json_object *out = json_object_new_object();
 	struct store_options options = { 0 };
 	const size_t flash_entries = add_adapters(&view, false);
@@ -184,6 +256,7 @@ static struct json_object *describe_target(struct manager *manager, const char *
 	if (target) {
 		find_options(target, &options);
 		add_instances(&view);
+		add_logins(&view);
 	}
 	other_sessions = add_adapters(&view, true);
 	put_text(out, "name", name);
@@ -191,6 +264,9 @@ static struct json_object *describe_target(struct manager *manager, const char *
 	put(out, "mechanisms", view.mechanisms);
 	put_number(out, "sessions", other_sessions + (target ? target->session_count : 0));
 	put_flag(out, "persistent", target && !list_empty(&target->login_records));
+	put_text(out, "state", state_of(&counts));
+	put_number(out, "logins", counts.logins);
+	put_number(out, "persistent_logins", counts.persistent);
 	put_flag(out, "hidden",
 		 flash_entries + other_sessions == 0 && target && target_is_hidden(target));
 	put_text(out, "alias", target ? target->alias : "");

@@ -31,6 +31,8 @@ step "the tab shows the cluster ID and the missing reservation" 'on a pr join $w
 	has_row quorum "joinednokeyno keyLeave" && see .alert "any host can write"'
 step "the second node appears in the matrix" 'on b pr join $wwid && has_row quorum joinedyeskeykeyLeave'
 step "each node is shown with its key" 'see "[data-node=\"1\"] code" ^aabbccccbbaa0001$ && see "[data-node=\"2\"] code" ^aabbccccbbaa0002$'
+step "the Fence dialog names the volume that a fence would not cover" 'press "Fence: beta" && see "dialog .alert" "would not stop its writes.*: data" &&
+	press Cancel && dialog_closes'
 step "Join explains a cluster disk" 'press "Join: data" && see dialog "outside the cluster"'
 step "Join makes one" 'press Join && dialog_closes && on b pr join "$(tgt_wwid 12)" && has_row data joinedyeskeykeyLeave &&
 	press "Details: data" && see tr aabbccccbbaa00022beta'
@@ -40,19 +42,28 @@ start_user a 12
 step "Leave names its consequence, and fails for a map in use" 'press "Leave: data" && see dialog "no longer write.*data" &&
 	press Leave && see "dialog .alert" && has_state a joined 12'
 end_spawned "$spawned"
-step "Leave removes the key from one LUN" 'press Leave && dialog_closes && has_row data "not a cluster disk–––Join"'
+step "Leave removes the key from one LUN, which the other node still reserves" 'press Leave && dialog_closes &&
+	has_row data "not a cluster diskyesno keykeyJoin"'
 step "Leave of the node names its consequence" 'press "Leave: alpha" && see dialog "cannot fence"'
-step "the node leaves" 'press Leave && dialog_closes && has_row quorum "not a cluster disk–––Join" && lacks "[aria-label^=Fence]"'
+step "the node leaves" 'press Leave && dialog_closes && has_row quorum "not a cluster diskyesno keykeyJoin" && lacks "[aria-label^=Fence]"'
 step "the node joins again" 'press "Join: quorum" && see dialog && press Join && dialog_closes &&
 	press "Join: data" && see dialog && press Join && dialog_closes && has_row data joinedyeskeykeyLeave'
 
-step "the key of an unlisted node is marked" 'on a ctl node set --nodes 1=alpha &&
+target=$(on a query ".targets[0].name" target list)
+step "a logout warns of the cluster disks" 'press Targets && choose $target "Log out" &&
+	see "dialog .alert" "(quorum, data|data, quorum).*cannot fence" && on a ctl logout $target --dry-run 2>&1 | grep "warning: data: .*cannot fence"'
+step "afterwards, the hint is to log in again" 'press "Log out" && dialog_closes && press Reservations && see .alert "2 maps.*missing.*Hint: log in to" &&
+	node_log_in a one && has_row data joinedyeskeykeyLeave'
+
+step "the key of an unlisted node is marked" 'on b pr leave --all && on a ctl node set --nodes 1=alpha && on b pr join $wwid "$(tgt_wwid 12)" &&
 	has_row data "joinedyeskeyunlisted keyLeave" && see .alert "not in the node list"'
 on a ctl node set --nodes 1=alpha,2=beta >/dev/null
 step "Fence names its consequence" 'press "Fence: beta" && see dialog "beta.*loses access.*data.*reboot"'
 step "Enter cancels it" 'type_keys "$key_enter" && dialog_closes && writes b 12'
-step "the other node is fenced" 'press "Fence: beta" && see dialog && press Fence && dialog_closes &&
-	has_row data "joinedyeskeyno keyLeave" && see "[data-node=\"2\"]" "not a member"'
+step "a fence that runs cannot be cancelled" 'press "Fence: beta" && see dialog && kill -STOP $pid_a && press Fence &&
+	see dialog "running, and cannot be cancelled" && press Hide && see .running "Running: Fence"; shown=$?; kill -CONT $pid_a; ((shown == 0))'
+step "the page shows that the other node is fenced" 'see dialog "Fence.*succeeded" && press Close &&
+	has_row data "joinedyeskeyno keyLeave" && see "[data-node=\"2\"]" "no key, and is locked out" && lacks "[data-node=\"2\"] :is(code, button)"'
 cannot_write "it cannot write" b 12
 
 step "a fence of this node is shown" 'reaches b fenced 11 12 && on b pr unfence --all --without-reboot && on b pr fence alpha --all &&

@@ -144,4 +144,8 @@ step() { # NAME COMMANDS: later steps build on this one, so a failure ends the t
 }
 is() { [ "$1" = "$2" ] || { echo "found '$1', expected '$2'"; return 1; }; }
 query() { ctl "${@:2}" --json | jq -rc "$1"; } # FILTER COMMAND…
+fits() { # SELECTOR: each such element is visible without sideways scrolling
+	is "$(js 'const all = [...document.querySelectorAll(arguments[0])].map(e => e.getBoundingClientRect());
+		return all.length > 0 && all.every(box => box.width > 0 && box.left >= 0 && box.right <= innerWidth)' "$1")" true
+}
 path_in() { see "tr[data-path='$1'][data-state=$2]" "${3:-}"; } # PATH STATE [REGEX]

@@ -41,8 +41,8 @@ step "the charts show the I/O of the maps that the search finds" 'see "[data-plo
 
 path=$(query '.paths | map(select(.interface == "eth2"))[0].name' path list mpath3)
 step "a row expands to its paths, and shows no action outside a menu" 'lacks "[data-path]" && press "Details: mpath3" &&
-	path_in $path up eth2 && ! shows main Fail'
-step "Escape closes a menu and returns the focus" 'press "Actions: $path" && focus_is "Fail path" && type_keys "$key_escape" &&
+	path_in $path up eth2 && ! shows main Disable'
+step "Escape closes a menu and returns the focus" 'press "Actions: $path" && focus_is "Disable path" && type_keys "$key_escape" &&
 	lacks .menu && focus_is "Actions: $path"'
 step "a second click closes a menu" 'press "Actions: $path" && see .menu && press "Actions: $path" && lacks .menu'
 step "a click elsewhere closes a menu" 'press "Actions: $path" && see .menu && press State && lacks .menu && focus_is State && press State'
@@ -67,7 +67,7 @@ start_null --targets 100 --distinct --size 16M && ctl portal add "127.0.0.1:${nu
 for number in {0..99}; do
 	ctl login "$null:$number" >/dev/null || exit 1
 done
-step "many healthy targets share one box" 'see header "112 maps" && see .box.ok "^101 targets"'
+step "many healthy targets share one box" 'see header "112 volumes" && see .box.ok "^101 targets"'
 step "a click on a box shows the maps behind it" 'on_element click {} "return [...scope.querySelectorAll(\".box\")]
 	.find(e => e.title === arguments[0])" eth1 && rows_are mpath{0..11}'
 step "a search finds one of many targets" 'press Targets && fill "Search targets" null:42 &&

@@ -71,17 +71,17 @@ step "a policy is set with a weight" 'press weighted-paths && lacks "dialog sele
 start_traffic 3600 || exit 1
 step "each path shows its share and its weight" 'see "[data-path=\"$second\"] .share" "^100 %" &&
 	see "[data-path=\"$first\"] .share" "^0 %" && see "[data-path=\"$first\"] .weight" "^7$"'
-step "another policy resets the weight" 'choose $map "Change policy" && press round-robin && press Save && dialog_closes &&
+step "another policy resets the weight" 'choose $map "Change policy" && press round-robin && press Save && see dialog "weight" && press Close &&
 	see dd round-robin && is "$(map_field $map policy)$(query "[.paths[].weight]" path list)" "round-robin[0,0]"'
 step "each path shows its throughput and latency" 'path_in $first up "iB/s.* ms" && path_in $second up "iB/s.* ms"'
-step "Enter cancels the confirmation that names the affected map" 'choose $first "Fail path" &&
+step "Enter cancels the confirmation that names the affected map" 'choose $first "Disable path" &&
 	see dialog "$map .in use. will have 1 usable path" && type_keys "$key_enter" && dialog_closes && has_usable $map 2'
-step "a path is failed, and its menu button keeps the focus" 'choose $first "Fail path" && see dialog && press "Fail path" && path_in $first admin-failed &&
+step "a path is failed, and its menu button keeps the focus" 'choose $first "Disable path" && see dialog && press "Disable path" && path_in $first admin-failed &&
 	is "$(js "return document.activeElement.ariaLabel")" "Actions: $first"'
 step "the failed path is listed as waiting for an administrator" 'see .problems "^Waiting for an administrator.*$map.*disabled"'
-step "the last path of a map in use cannot be failed" 'choose $second "Fail path" && see dialog "no usable path" && press "Fail path" &&
-	see "dialog .alert" "Hint: [^-]*$" && has_usable $map 1'
-step "a path is reinstated" 'press Cancel && choose $first "Reinstate path" && path_in $first up'
+step "its hint names the menu item" 'path_in $first admin-failed "disabled" && see .alert "Hint: .*Enable path" && ! shows .alert pathctl'
+step "the last path cannot be disabled, and the dialog says why" 'choose $second "Disable path" && see dialog "last usable path" && lacks .destructive'
+step "a path is reinstated" 'press Close && choose $first "Enable path" && path_in $first up'
 proxy p1 down >/dev/null
 step "a cut path is shown with its cause, and its portal is marked" 'path_in $second down refused &&
 	see "main > .problems:first-child > :first-child" "${proxy_ports[1]}.*refused.*Hint" && path_in $first up &&
@@ -146,7 +146,7 @@ equals "the page raised no exception and broke no content security rule" "$(page
 # ---- a user outside the group pathd ----
 
 start_cockpit nobody || exit 1
-step "with read access, a change is refused with the next step" 'choose mpath1 "Change policy" && press Save &&
+step "with read access, a change is refused with the next step" 'choose mpath1 "Change policy" && press round-robin && press Save &&
 	see "dialog .alert" "administrative access" && press Cancel'
 end_pathd
 start_pathd - </dev/null

@@ -5,45 +5,81 @@ import { button, count, fault, h, row, table, update } from "./dom.js";
 import { Failure, call, change, merged, runPr } from "./varlink.js";
 
 export const PERMISSION_HINT = "Select “Limited access” in the top bar to turn on administrative access, or ask an " +
-	"administrator to add you to the group pathd and log in again. Its members can remove any map.";
+	"administrator to add you to the group pathd and log in again. Its members can remove any volume.";
 
 const changed = () => window.dispatchEvent(new Event("pathd-changed"));
 
-// Opens a modal dialog, which stays open until submit() succeeds or the user cancels it.
+// The daemon cannot cancel an action, so the page lists those that run.
+const running = new Map();
+const runningList = document.body.appendChild(h("div.running", { role: "status" }));
+
+async function whileRunning(title, action) {
+	const show = () => update(runningList, [...running.values()].map(text => h("p", `Running: ${text}`)));
+	const key = Symbol();
+
+	running.set(key, title);
+	show();
+	try {
+		await action();
+	} finally {
+		running.delete(key);
+		show();
+		changed();
+	}
+}
+
+// Opens a modal dialog, which stays open until submit() succeeds or the user closes it.
 function dialog({ title, body, action, danger, submit }) {
+	const name = title.replace(/\?$/, "");
 	const errors = h("div.errors", { role: "alert" });
 	const confirm = h(`button.${danger ? "destructive" : "primary"}`, { type: "submit" }, action);
 	const cancel = h("button.link", { type: "button", autofocus: Boolean(danger), onclick: () => element.close() }, "Cancel");
+	const note = h("small", { role: "status" });
 	// The method "dialog" and inputs without names keep secrets out of URLs.
 	const form = h("form", { method: "dialog" }, h("h2", { id: "dialog-title" }, title), errors, body,
-		h("div.actions", confirm, cancel));
+		h("div.actions", confirm, cancel, note));
 	const element = h("dialog", { "aria-labelledby": "dialog-title" }, form);
+	const setBusy = busy => {
+		confirm.ariaBusy = `${busy}`;
+		cancel.textContent = busy ? "Hide" : "Cancel";
+		note.textContent = busy ? "This is running, and cannot be cancelled." : "";
+	};
 
 	form.addEventListener("submit", async event => {
 		event.preventDefault();
 		if (confirm.ariaBusy === "true")
 			return;
-		confirm.ariaBusy = "true";
+		setBusy(true);
 		update(errors);
 		try {
-			await submit();
+			await whileRunning(name, submit);
+			if (!element.open)
+				inform(name, fault({ reason: "This action has succeeded." }, "ok"));
 			element.close();
 		} catch (error) {
 			update(errors, describe(error));
 			element.scrollTop = 0;
 			if (!element.open)
-				report(error);
+				inform(name, [h("p", "This action has failed."), describe(error)]);
 		}
-		confirm.ariaBusy = "false";
-		changed();
+		setBusy(false);
 	});
 	element.addEventListener("close", () => element.remove());
 	document.body.append(element);
 	element.showModal();
 }
 
+// The labels of the fields, by the last word of the daemon's name for a parameter.
+const FIELDS = { secret: "Secret", user: "User name", target_secret: "Target's secret", target_user: "Target's user name", weight: "Weight" };
+
+function withLabel(entry) {
+	const label = FIELDS[entry.what?.match(/^(?:options|paths\[\d+\])\.(\w+)$/)?.[1]];
+
+	return label ? { reason: `${label} ${entry.reason}`, hint: entry.allowed?.length > 0 && `use ${entry.allowed}` } : entry;
+}
+
 const describe = error => [
-	(error.faults ?? [{ reason: error.message }]).map(entry => fault(error.denied ? { ...entry, hint: PERMISSION_HINT } : entry)),
+	(error.faults ?? [{ reason: error.message }]).map(entry => fault(error.denied ? { ...entry, hint: PERMISSION_HINT } : withLabel(entry))),
 	error.succeeded?.map(({ what, detail }) => fault({ what, reason: detail ?? "done" }, "ok")),
 ];
 
@@ -60,6 +96,7 @@ const report = error => inform("The request failed", describe(error));
 
 // Runs an action whose errors have no dialog to appear in.
 const reporting = action => (...parameters) => action(...parameters).catch(report).finally(changed);
+const acting = (title, action) => reporting(object => whileRunning(`${title} ${object.name}`, () => action(object)));
 
 // ---- fields ----
 
@@ -97,7 +134,7 @@ const usage = map => map.stats.clients > 0 ? " (in use)" : "";
 
 export const startDaemon = () => dialog({
 	title: "Start pathd?",
-	body: [h("p", "pathd starts now and at every boot. It restores its persistent logins and creates maps for their LUNs."),
+	body: [h("p", "pathd starts now and at every boot. It restores its persistent logins and provides their volumes."),
 		h("p", "If this host uses open-iscsi or multipath-tools, read /usr/share/doc/pathd/howto/open-iscsi.md first.")],
 	action: "Start",
 	// Cockpit's own promises do not pass on an exception that is thrown in their catch().
@@ -154,12 +191,13 @@ export function addIsnsServer() {
 	});
 }
 
-export const refreshSource = reporting(({ name, isns }) =>
+export const refreshSource = acting("Refresh", ({ name, isns }) =>
 	isns ? change("RefreshIsnsServers", { server: name }) : change("RefreshPortals", { portal: name }));
 
 export const removeSource = ({ name, isns, targets }) => dialog({
 	title: `Remove ${isns ? "iSNS server" : "portal"} ${name}?`,
-	body: h("p", `It reports ${count(targets, "target")}. Targets that no other source reports are removed. Sessions are not affected.`),
+	body: h("p", `It reports ${count(targets, "target")}. A target that no other source reports is removed, unless it has a session ` +
+		"or a persistent login. Those remain until you log out of the target and remove its persistent login."),
 	action: "Remove",
 	danger: true,
 	submit: () => isns ? change("RemoveIsnsServer", { server: name }) : change("RemovePortal", { portal: name }),
@@ -167,9 +205,11 @@ export const removeSource = ({ name, isns, targets }) => dialog({
 
 // ---- logins ----
 
+export const isPersistent = target => target.persistent && target.persistent_logins === target.logins;
+
 export function logIn(target) {
 	const portals = new Map(target.portals.map(({ portal, unusable_reason }) => [portal, checkbox(!unusable_reason)]));
-	const persistent = h("input", { type: "checkbox", checked: target.persistent || target.sessions === 0, disabled: target.persistent });
+	const persistent = h("input", { type: "checkbox", checked: isPersistent(target) || target.sessions === 0, disabled: isPersistent(target) });
 	const [fields, options] = authentication();
 
 	dialog({
@@ -183,16 +223,26 @@ export function logIn(target) {
 			// The daemon would take an empty list to mean all portals.
 			if (chosen.length === 0)
 				throw new Error("select at least one portal");
-			const { results } = await change("Login", {
+			const isDiscovered = target.portals.every(({ mechanism }) => mechanism !== "login");
+			const login = {
 				target: target.name,
-				portals: chosen.length < portals.size ? chosen : undefined,
-				persistent: persistent.checked,
+				portals: chosen.length < portals.size || !isDiscovered ? chosen : undefined,
+				no_discovery: !isDiscovered,
 				options: options(),
-			});
+			};
+			const { results } = await change("Login", login);
 			const untested = results.filter(({ deferred }) => deferred);
+			const { sessions } = await call("ListSessions", { target: target.name });
+			const warnings = sessions.filter(({ state, last_error }) => state === "up" && last_error);
 
+			// A persistent login would be stored even if it failed.
+			if (persistent.checked)
+				await change("Login", { ...login, persistent_only: true });
 			cockpit.location.go("/");
-			if (untested.length > 0)
+			if (warnings.length > 0)
+				inform("The login has succeeded with a warning",
+					merged(warnings.map(({ portal, last_error }) => ({ what: portal, reason: last_error }))).map(entry => fault(entry, "warning")));
+			else if (untested.length > 0)
 				inform("The new settings have not been tested", [
 					merged(untested.map(({ what, detail }) => ({ what, reason: detail }))).map(entry => fault(entry, "warning")),
 					h("p", "If the target rejects them, these sessions may be unable to reconnect after a failure.")]);
@@ -200,7 +250,7 @@ export function logIn(target) {
 	});
 }
 
-export const makePersistent = reporting(async target => {
+export const makePersistent = acting("Store the login to", async target => {
 	const { sessions } = await call("ListSessions", { target: target.name });
 
 	for (const { portal, from } of sessions)
@@ -209,14 +259,15 @@ export const makePersistent = reporting(async target => {
 
 export const removePersistent = target => dialog({
 	title: `Remove the persistent login to ${target.name}?`,
-	body: h("p", "The target's maps will be missing after the next reboot. Its current sessions are not affected."),
+	body: h("p", "The target's volumes will be missing after the next reboot. Its current sessions are not affected."),
 	action: "Remove",
 	danger: true,
 	submit: () => change("RemovePersistent", { target: target.name }),
 });
 
 export const logOut = reporting(async target => {
-	const [{ maps }, { paths }] = await Promise.all([call("ListMaps"), call("ListPaths")]);
+	const [{ maps }, { paths }, { warnings = [] }] = await Promise.all([call("ListMaps"), call("ListPaths"),
+		call("Logout", { target: target.name, dry_run: true, force: true })]);
 	const lost = map => paths.filter(path => path.map === map.name && path.target === target.name).length;
 	const affected = maps.filter(lost);
 	const disks = paths.filter(path => path.disk_state && path.target === target.name);
@@ -227,6 +278,7 @@ export const logOut = reporting(async target => {
 		body: [h("p", `This closes ${count(target.sessions, "session")}.`),
 			h("ul", affected.map(map => h("li", h("strong", map.name), `${usage(map)} loses ${lost(map)} of ${count(map.paths, "path")}.`)),
 				disks.map(({ device }) => h("li", h("strong", device), " is a plain disk and will be removed."))),
+			merged(warnings).map(warning => fault(warning, "warning")),
 			target.persistent && choice(remove, "Also remove the persistent login, which pathd restores at the next boot")],
 		action: "Log out",
 		danger: true,
@@ -263,15 +315,15 @@ export const rescan = reporting(async ({ currentTarget: control }) => {
 	}
 });
 
-// Returns the fields for the path settings in `accepted`, and a function that converts them to PathSettings.
+// Returns the fields for the path settings in `accepted`, and a function that returns the changed PathSettings.
 function pathSettings(paths, accepted) {
 	const [hasRole, hasPreferred, hasWeight] = ["role", "preferred", "weight"].map(name => accepted.includes(name));
-	const preferred = select([["", "None"], ...paths.map(path => [path.name, `${path.name} (${path.portal || path.target})`])],
-		paths.find(path => path.preferred)?.name);
+	const wasPreferred = paths.find(path => path.preferred)?.name ?? "";
+	const preferred = select([["", "None"], ...paths.map(path => [path.name, `${path.name} (${path.portal || path.target})`])], wasPreferred);
 	const settings = paths.map(path => ({
 		path,
 		role: hasRole && select([["unset", "automatic"], ["primary"], ["standby"]], path.role, `Role of path ${path.name}`),
-		weight: hasWeight && input({ type: "number", min: 0, value: path.weight, "aria-label": `Weight of path ${path.name}` }),
+		weight: hasWeight && input({ type: "number", min: 0, required: true, value: path.weight, "aria-label": `Weight of path ${path.name}` }),
 	}));
 
 	return [h("div", hasPreferred && field("Preferred path", preferred),
@@ -280,19 +332,17 @@ function pathSettings(paths, accepted) {
 				row(path.name, path.name, path.interface || path.adapter, path.portal || path.target, ...[role, weight].filter(Boolean))))),
 	() => settings.map(({ path, role, weight }) => ({
 		path: path.name,
-		...role && { role: role.value },
-		...weight && { weight: Number(weight.value) },
-		...hasPreferred && { preferred: path.name === preferred.value },
-	}))];
+		...role && role.value !== path.role && { role: role.value },
+		...weight && Number(weight.value) !== path.weight && { weight: Number(weight.value) },
+		...hasPreferred && (path.name === preferred.value) !== (path.name === wasPreferred) && { preferred: path.name === preferred.value },
+	})).filter(setting => Object.keys(setting).length > 1)];
 }
 
 export const setPolicy = reporting(async name => {
 	const [{ policies }, { map, paths }] = await Promise.all([call("ListPolicies"), call("GetMap", { map: name })]);
-	// The settings of one policy are usually invalid for another.
-	const unset = paths.map(path => ({ ...path, role: "unset", weight: 0, preferred: false }));
 	const choices = [...policies, { description: "use the policy from pathd.conf", settings: [] }].map(policy => {
 		const checked = policy.name === map.policy;
-		const [fields, read] = pathSettings(checked ? paths : unset, policy.settings);
+		const [fields, read] = pathSettings(paths, policy.settings);
 
 		return { ...policy, fields, read, radio: h("input", { type: "radio", name: "policy", checked, autofocus: checked, required: true }) };
 	});
@@ -308,30 +358,38 @@ export const setPolicy = reporting(async name => {
 		async submit() {
 			const { name: policy, read } = chosen();
 
-			await (policy ? change("SetPolicy", { map: name, policy, paths: read() }) : change("ResetPolicy", { map: name }));
-			const { policy_note } = (await call("GetMap", { map: name })).map;
+			if (policy === map.policy && read().length === 0)
+				return;
+			// `merge` keeps the settings of the paths that are absent now.
+			const { note } = await (policy
+				? change("SetPolicy", { map: name, policy: policy === map.policy ? undefined : policy, paths: read(), merge: true })
+				: change("ResetPolicy", { map: name }));
+			const notes = [note, (await call("GetMap", { map: name })).map.policy_note].filter(Boolean);
 
-			if (policy_note)
-				inform("The policy is stored", fault({ what: name, reason: policy_note }, "warning"));
+			if (notes.length > 0)
+				inform("The policy is stored", notes.map(reason => fault({ what: name, reason }, "warning")));
 		},
 	});
 });
 
-export const failPath = reporting(async ({ name, portal, target, map: mapName }) => {
+export const disablePath = reporting(async ({ name, portal, target, map: mapName }) => {
 	const { map, paths } = await call("GetMap", { map: mapName });
 	const others = paths.filter(path => path.usable && path.name !== name).length;
 
+	if (others === 0 && paths.some(path => path.usable))
+		return inform(`Path ${name} cannot be disabled`,
+			h("p", "It is the last usable path of ", h("strong", map.name), ", whose I/O would stop. Restore or enable another path first."));
 	dialog({
-		title: `Fail path ${name}?`,
-		body: [h("p", `The path through ${portal || target} handles no I/O until you reinstate it.`),
+		title: `Disable path ${name}?`,
+		body: [h("p", `The path through ${portal || target} handles no I/O until you enable it.`),
 			h("p", h("strong", map.name), `${usage(map)} will have ${others > 0 ? count(others, "usable path") : "no usable path"}.`)],
-		action: "Fail path",
+		action: "Disable path",
 		danger: true,
 		submit: () => change("FailPath", { path: name }),
 	});
 });
 
-export const reinstatePath = reporting(path => change("ReinstatePath", { path: path.name }));
+export const enablePath = acting("Enable path", path => change("ReinstatePath", { path: path.name }));
 
 // ---- reservations ----
 
@@ -357,9 +415,14 @@ export const leave = (disks, lun) => dialog({
 	submit: () => runPr("leave", lun?.wwid ?? "--all"),
 });
 
-export const fence = (node, name, disks) => dialog({
+export const uncoveredWarning = maps => maps.length > 0 && fault({
+	reason: `fencing a node would not stop its writes to these volumes: ${maps.join(", ")}`,
+	hint: "if the nodes share one of them, join it on each node",
+}, "warning");
+
+export const fence = (node, name, disks, uncovered) => dialog({
 	title: `Fence ${name}?`,
-	body: [h("p", h("strong", name), " immediately loses access to all cluster disks:"), diskList(disks),
+	body: [h("p", h("strong", name), " immediately loses access to all cluster disks:"), diskList(disks), uncoveredWarning(uncovered),
 		h("p", "Its applications get I/O errors, and data that it has not yet written is lost. To restore its access, you must reboot it " +
 			"and then unfence it on that node.")],
 	action: "Fence",

@@ -107,12 +107,24 @@ export const prose = text => text.split("`").map((part, i) => i % 2 ? h("code", 
 // The parts of a hint that are only for users of pathctl; see Fault in org.pathd.varlink.
 const PATHCTL_USAGE = / \((--|`pathctl )[^)]*\)/g;
 
+// The commands for which the page has its own action.
+const ACTIONS = {
+	"path reinstate": "“Enable path” in the menu of the path",
+	"pr join": "“Join” under Reservations",
+	"pr unfence": "“Unfence” under Reservations",
+	"rescan": "“Rescan”",
+};
+const COMMANDS = RegExp(`(run |with )?\`pathctl (${Object.keys(ACTIONS).join("|")})[^\`]*\``, "g");
+
+const forPage = hint => hint.replace(PATHCTL_USAGE, "")
+	.replace(COMMANDS, (_, verb = "", command) => `${verb === "run " ? "select " : verb}${ACTIONS[command]}`);
+
 // Shows a Fault or a Problem of org.pathd.varlink.
 export const fault = ({ what, reason, impact, hint, since_us }, level = "danger") => h(`div.alert.${level}`,
 	badge(level, h("strong", what && !reason.includes(what) && `${what}: `, prose(reason)),
 		since_us && [" ", h("span.muted.nowrap", `since ${formatTime(since_us)}`)]),
 	impact && h("p", impact),
-	hint && h("p", "Hint: ", prose(hint.replace(PATHCTL_USAGE, ""))));
+	hint && h("p", "Hint: ", prose(forPage(hint))));
 
 // ---- text ----
 
@@ -122,7 +134,7 @@ export const compare = (a, b) => typeof a === "string" ? collator.compare(a, b) 
 export const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
 export const formatBytes = bytes => cockpit.format_bytes(bytes, 1024);
 export const formatSpeed = bytes => `${formatBytes(Math.round(bytes))}/s`;
-export const formatLatency = us => `${(us / 1000).toFixed(us < 10000 ? 2 : 0)} ms`;
+export const formatLatency = us => us < 1e6 ? `${(us / 1000).toFixed(us < 10000 ? 2 : 0)} ms` : `${(us / 1e6).toFixed(1)} s`;
 
 const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: "medium" });
 const DATE_AND_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });

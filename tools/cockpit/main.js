@@ -26,7 +26,7 @@ function show(status, content) {
 		h("nav", { "aria-label": "Storage paths" }, TABS.map(tab =>
 			h("a", { href: `#/${tab.name}`, "aria-current": tab === currentTab() && "page" }, tab.label))),
 		h("div", { role: "status" }, badge({ ok: "ok", degraded: "warning" }[status.state] ?? "danger", h("strong", status.state),
-			` · ${count(maps, "map")}${disks > 0 ? ` · ${count(disks, "plain disk")}` : ""} · ${paths_usable} of ${count(paths, "path")} usable · ${status.plane} data plane`)),
+			` · ${count(maps + disks, "volume")} · ${paths_usable} of ${count(paths, "path")} usable · ${status.plane} data plane`)),
 	]);
 	update(document.querySelector("main"), content);
 }

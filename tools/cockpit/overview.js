@@ -2,18 +2,20 @@
 // The overview: the daemon's problems, the diagram and the charts, and the table of volumes.
 // The code calls every volume a map. That of a plain disk has `plain` set, and the fields of a Volume.
 import { diagram } from "./diagram.js";
-import { addPortal, failPath, reinstatePath, rescan, setPolicy } from "./dialogs.js";
-import { badge, button, count, fault, formatBytes, formatLatency, formatSpeed, formatTime, h, redraw } from "./dom.js";
+import { addPortal, disablePath, enablePath, rescan, setPolicy } from "./dialogs.js";
+import { badge, button, count, fault, formatBytes, formatSpeed, formatTime, h, redraw } from "./dom.js";
 import { Table, menu } from "./table.js";
-import { charts, latencyOf, mapRates, mapStats, pathRates, pathStats, sample } from "./traffic.js";
+import { charts, describeLatency, latencyOf, mapRates, mapStats, pathRates, pathStats, sample } from "./traffic.js";
 import { call } from "./varlink.js";
 
 const PROBLEMS_SHOWN = 3; // more would push the diagram off the screen
 const USERS_MS = 10000;
-const MAP_STATES = ["failing", "queueing", "degraded", "new", "ok"]; // the worst first
+const MAP_STATES = ["failing", "queueing", "stalled", "degraded", "new", "ok"]; // the worst first
 const MAP_LEVELS = { ok: "ok", degraded: "warning", new: "warning" };
 const PATH_LEVELS = { up: "ok", standby: "idle", checking: "warning", marginal: "warning", "awaiting-key": "warning" };
 
+// A stall does not change the state that the daemon reports, because all paths may still be usable.
+const stateOf = map => ["ok", "degraded"].includes(map.state) && (map.plain ? map.stalled : mapStats(map).stalled > 0) ? "stalled" : map.state;
 const isInUse = path => path.in_use || path.disk_state !== undefined;
 const pathLevel = path => path.state === "up" && !isInUse(path) ? "idle" : PATH_LEVELS[path.state] ?? "danger";
 
@@ -53,10 +55,11 @@ function usedBy(map) {
 
 const ifAny = (value, format) => value > 0 ? format(value) : h("span.muted", "–");
 const RATES = [
-	{ title: "Throughput", of: rates => rates.speed, format: formatSpeed },
-	{ title: "IOPS", of: rates => rates.iops, format: iops => Math.ceil(iops).toLocaleString() },
-	{ title: "Latency", of: latencyOf, format: formatLatency },
+	{ title: "Throughput", of: rates => rates.speed, format: rates => formatSpeed(rates.speed) },
+	{ title: "IOPS", of: rates => rates.iops, format: rates => Math.ceil(rates.iops).toLocaleString() },
+	{ title: "Latency", of: latencyOf, format: describeLatency },
 ];
+const rateCell = ({ of, format }, rates) => ifAny(of(rates), () => format(rates));
 
 function pathState(path) {
 	const holds = path.holds.filter(hold => !["out_of_service", "no_session", "no_map"].includes(hold));
@@ -66,7 +69,7 @@ function pathState(path) {
 		: [`since ${formatTime(path.since_us)}`, cause || path.session_error || path.reason || path.last_event,
 			holds.length > 0 && `held: ${holds.join(", ")}`];
 
-	return badge(pathLevel(path), path.state, h("span.muted", notes.filter(Boolean).map(note => ` · ${note}`)));
+	return badge(pathLevel(path), path.state === "admin-failed" ? "disabled" : path.state, h("span.muted", notes.filter(Boolean).map(note => ` · ${note}`)));
 }
 
 // The share of the map's requests, as in `pathctl top`.
@@ -80,10 +83,10 @@ const pathRow = (path, total) => h("tr", { key: path.name, "data-path": path.nam
 	h("th.nowrap", { scope: "row" }, path.name, path.device && h("span.muted", ` ${path.device}`)),
 	h("td", path.interface || path.adapter), h("td.nowrap", path.portal || path.target), h("td.wide", pathState(path)),
 	h("td.share.nowrap", share(path, total)), h("td.number.weight", path.weight),
-	RATES.map(({ of, format }) => h("td.number", ifAny(of(pathRates(path)), format))),
+	RATES.map(rate => h("td.number", rateCell(rate, pathRates(path)))),
 	h("td.number", ifAny(pathStats(path).errors, String)),
-	h("td.control", path.map && menu(path.name, path.state !== "admin-failed" && ["Fail path", () => failPath(path)],
-		["admin-failed", "marginal"].includes(path.state) && ["Reinstate path", () => reinstatePath(path)])));
+	h("td.control", path.map && menu(path.name, path.state !== "admin-failed" && ["Disable path", () => disablePath(path)],
+		["admin-failed", "marginal"].includes(path.state) && ["Enable path", () => enablePath(path)])));
 
 function mapDetails(map) {
 	const { inflight, queued } = map.plain ? pathStats(map.members[0]) : mapStats(map);
@@ -103,7 +106,7 @@ function mapDetails(map) {
 
 	return [h("dl", Object.entries(facts).map(([term, text]) => [h("dt", term), h("dd", [text])])),
 		map.plain && h("p.muted", "To wait longer in future outages, run ", h("code", `pathctl login ${map.target} --recovery-timeout TIME`)),
-		map.members.length > 0 && h("table.list", { "aria-label": `Paths of ${map.name}` },
+		map.members.length > 0 && h("table.list.paths", { "aria-label": `Paths of ${map.name}` },
 			h("thead", h("tr", ["Path", "Interface", "Portal", "State", "Share"].map(text => heading("th", text)),
 				["Weight", ...RATES.map(({ title }) => title), "Errors"].map(text => heading("th.number", text)), heading("th", h("span.unseen", "Actions")))),
 			h("tbody", map.members.map(path => pathRow(path, total))))];
@@ -115,18 +118,17 @@ const table = new Table({
 	noun: "volume",
 	columns: [
 		{ title: "Name", value: map => map.name, cell: map => [map.name, (map.alias || map.plain) && h("span.muted", ` ${map.alias || "plain disk"}`)] },
-		{ title: "State", value: map => MAP_STATES.indexOf(map.state), cell: map => badge(MAP_LEVELS[map.state] ?? "danger", map.state) },
+		{ title: "State", value: map => MAP_STATES.indexOf(stateOf(map)), cell: map => badge(MAP_LEVELS[stateOf(map)] ?? "danger", stateOf(map)) },
 		{ title: "Paths", value: map => map.paths_usable, cell: map => `${map.paths_usable} of ${map.paths}` },
 		{ title: "Policy", value: map => map.policy ?? "", cell: map => map.policy || h("span.muted", "–") },
 		{ title: "Used by", value: usedBy, cell: map => h("span", { title: usedBy(map) }, usedBy(map) || h("span.muted", "–")) },
 		{ title: "Size", number: true, value: map => map.size_bytes, cell: map => ifAny(map.size_bytes, formatBytes) },
-		...RATES.map(({ title, of, format }) =>
-			({ title, number: true, value: map => of(mapRates(map)), cell: map => ifAny(of(mapRates(map)), format) })),
+		...RATES.map(rate => ({ title: rate.title, number: true, value: map => rate.of(mapRates(map)), cell: map => rateCell(rate, mapRates(map)) })),
 	],
 	sortBy: "State",
-	words: map => [map.name, map.alias, map.state, map.policy ?? "", map.wwid, map.device, map.vendor, map.product, usedBy(map),
+	words: map => [map.name, map.alias, stateOf(map), map.policy ?? "", map.wwid, map.device, map.vendor, map.product, usedBy(map),
 		map.members.map(path => [path.target, path.portal || path.transport, path.interface || path.adapter, path.device])],
-	attributes: map => ({ "data-map": map.name, "data-state": map.state }),
+	attributes: map => ({ "data-map": map.name, "data-state": stateOf(map) }),
 	actions: map => !map.plain && menu(map.name, ["Change policy", () => setPolicy(map.name)]),
 	details: mapDetails,
 });
@@ -180,6 +182,8 @@ function render(status, { maps, paths, sessions }) {
 	const speeds = new Map();
 	const select = name => table.search(name === table.text ? "" : name);
 
+	for (const disk of maps.filter(map => map.plain))
+		disk.stalled = status.problems.some(({ io, disks }) => io === "stalled" && disks.includes(disk.name));
 	for (const path of paths) {
 		path.problem = problemOf.get(path.session);
 		speeds.set(path.session, (speeds.get(path.session) ?? 0) + pathRates(path).speed);

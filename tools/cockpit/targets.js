@@ -11,14 +11,25 @@ const sourceRow = source => row(`${source.isns} ${source.name}`, source.name, so
 	h("div.actions", menu(source.name, ["Refresh", () => dialogs.refreshSource(source)], ["Remove", () => dialogs.removeSource(source)])));
 
 const loggedIn = target => target.portals.filter(portal => portal.logged_in).length;
-const loginOf = target => target.persistent ? "persistent" : target.sessions > 0 ? "not persistent" : "none";
+const LEVELS = { ok: "ok", degraded: "warning", failed: "danger" };
+
+function loginOf(target) {
+	if (!target.persistent)
+		return target.sessions > 0 ? "not persistent" : "none";
+	return dialogs.isPersistent(target) ? "persistent" : `persistent on ${target.persistent_logins} of ${target.logins} portals`;
+}
+
+const portalLine = ({ portal, logged_in, persistent, error, unusable_reason }) =>
+	h("div", badge(error ? "danger" : logged_in ? "ok" : "idle", portal,
+		h("span.muted", ` ${error ?? (logged_in ? "logged in" : unusable_reason || "not logged in")}`, persistent && " · persistent")));
 
 const targetTable = new Table({
 	noun: "target",
 	columns: [
 		{ title: "Name", value: target => target.name, cell: target => [target.name, " ", target.alias && h("span.muted.alias", target.alias)] },
 		{ title: "Portals", value: loggedIn,
-			cell: target => badge(loggedIn(target) > 0 ? "ok" : "idle", `${loggedIn(target)} of ${target.portals.length} logged in`) },
+			cell: target => [badge(LEVELS[target.state] ?? "idle", `${loggedIn(target)} of ${target.portals.length} logged in`),
+				h("div.muted", target.portals.find(({ error }) => error)?.error)] },
 		{ title: "Login", value: loginOf,
 			cell: target => [loginOf(target), target.chap_user && h("span.muted", ` · CHAP user ${target.chap_user}`)] },
 	],
@@ -27,11 +38,10 @@ const targetTable = new Table({
 	actions: target => h("div.actions",
 		target.sessions === 0 && button("Log in", () => dialogs.logIn(target), { object: target.name }),
 		menu(target.name, ["Log in", () => dialogs.logIn(target)],
-			target.persistent ? ["Remove persistent login", () => dialogs.removePersistent(target)]
-				: target.sessions > 0 && ["Make persistent", () => dialogs.makePersistent(target)],
+			target.sessions > 0 && !dialogs.isPersistent(target) && ["Make persistent", () => dialogs.makePersistent(target)],
+			target.persistent && ["Remove persistent login", () => dialogs.removePersistent(target)],
 			target.sessions > 0 && ["Log out", () => dialogs.logOut(target)])),
-	details: target => target.portals.map(({ portal, logged_in, unusable_reason }) =>
-		h("div", badge(logged_in ? "ok" : "idle", portal, h("span.muted", logged_in ? " logged in" : ` ${unusable_reason || "not logged in"}`)))),
+	details: target => target.portals.map(portalLine),
 });
 
 export const targets = {

@@ -38,7 +38,7 @@ function exchange(request, isLast) {
 				const { error, parameters } = JSON.parse(message);
 
 				if (error)
-					reject(new Failure(error, [{ reason: `${error} ${JSON.stringify(parameters)}`, ...parameters }]));
+					reject(new Failure(error, [{ what: parameters.parameter, reason: `${error} ${JSON.stringify(parameters)}`, ...parameters }]));
 				else if (isLast(parameters))
 					resolve(parameters);
 				else
@@ -48,7 +48,8 @@ function exchange(request, isLast) {
 			}
 		});
 		channel.addEventListener("close", (_, { problem = "disconnected" }) =>
-			reject(new Failure(problem, [{ reason: `the connection to ${SOCKET} failed: ${cockpit.message(problem)}` }])));
+			reject(new Failure(problem, [{ reason: problem === "not-found" ? "pathd is not running"
+				: `the connection to pathd failed: ${cockpit.message(problem)}` }])));
 		channel.send(new TextEncoder().encode(JSON.stringify(request) + "\0"));
 	});
 }

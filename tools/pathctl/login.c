@@ -221,6 +221,8 @@ static enum status log_out(struct context *context, const struct arguments *argu
 	if (status != STATUS_DONE)
 		return status;
 	offload_log_out(context, reply);
+	if (!has(reply, "fault"))
+		report_warnings(context, reply);
 	return report_results(context, reply, "results", "no sessions");
 }
 

@@ -299,10 +299,7 @@ static enum status run_reload(struct context *context, const struct arguments *a
 			text_of(reply, "needs_restart"));
 	status = report_results(context, reply, "changes",
 				has(reply, "needs_restart") ? NULL : unchanged);
-	for (size_t i = 0; i < length_of(reply, "warnings"); i++)
-		report_note(context, "warning: %s: %s",
-			    text_of(element_of(reply, "warnings", i), "what"),
-			    text_of(element_of(reply, "warnings", i), "reason"));
+	report_warnings(context, reply);
 	return status;
 }
 

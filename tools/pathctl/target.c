@@ -23,6 +23,18 @@ static void format_found_by(struct cell *cell)
 						   element_of(cell->row, "mechanisms", i)));
 }
 
+static void format_persistent(struct cell *cell)
+{
+	const long long persistent = number_of(cell->row, "persistent_logins");
+	const long long logins = number_of(cell->row, "logins");
+
+	if (persistent > 0 && persistent < logins)
+		snprintf(cell->text, sizeof(cell->text), "on %lld of %lld portals", persistent,
+			 logins);
+	else
+		cell_yes(cell);
+}
+
 static const struct table target_table = {
 	.list = "targets",
 	.type = "Target",
@@ -32,7 +44,7 @@ static const struct table target_table = {
 		{ "TARGET", "name", NULL, COLUMN_WRAPPED },
 		{ "PORTALS", "portals", cell_length, COLUMN_REQUIRED },
 		{ "SESSIONS", "sessions", cell_number, COLUMN_REQUIRED },
-		{ "PERSISTENT", "persistent", cell_yes, COLUMN_OPTIONAL },
+		{ "PERSISTENT", "persistent", format_persistent, COLUMN_OPTIONAL },
 		{ "FOUND BY", "mechanisms", format_found_by, COLUMN_OPTIONAL },
 	},
 };
@@ -47,6 +59,10 @@ static void format_logged_in(struct cell *cell)
 {
 	const char *obstacle = text_of(cell->row, "unusable_reason");
 
+	if (has(cell->row, "error")) {
+		snprintf(cell->text, sizeof(cell->text), "down: %s", text_of(cell->row, "error"));
+		return;
+	}
 	snprintf(cell->text, sizeof(cell->text), "%s%s",
 		 flag_of(cell->row, "logged_in") ? "logged in"
 		 : *obstacle                     ? "unusable: "

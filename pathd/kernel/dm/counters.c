@@ -122,6 +122,8 @@ static struct plane_map_stats convert(const struct dm_map *map, const struct blo
 		.inflight = stats->inflight,
 		.queued = map->outage.no_path ? stats->inflight : 0,
 		.ios = stats->reads + stats->writes + stats->others,
+		.completed = stats->reads + stats->writes,
+		.waited_us = (stats->read_ms + stats->write_ms) * 1000,
 	};
 }
 

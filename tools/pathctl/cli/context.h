@@ -151,6 +151,9 @@ enum status argument_parse(struct context *context, const char *name, const char
 enum status number_parse(struct context *context, const char *name, const char *text, long long min,
 			 long long max, long long *out);
 
+/** report_warnings - print the member "warnings" of @reply with report_note(). */
+void report_warnings(const struct context *context, struct json_object *reply);
+
 /** report_note - print a line on standard error, also with --json. */
 void report_note(const struct context *context, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));

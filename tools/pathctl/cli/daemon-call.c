@@ -467,3 +467,11 @@ enum status show_results(struct context *context, const char *method,
 		return status;
 	return report_results(context, reply, list, empty);
 }
+
+void report_warnings(const struct context *context, struct json_object *reply)
+{
+	for (size_t i = 0; i < length_of(reply, "warnings"); i++)
+		report_note(context, "warning: %s: %s",
+			    text_of(element_of(reply, "warnings", i), "what"),
+			    text_of(element_of(reply, "warnings", i), "reason"));
+}

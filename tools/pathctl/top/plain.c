@@ -57,7 +57,9 @@ static struct json_object *describe_row(const struct top_sample *sample, const s
 		add_text_if(out, "portal", text_of(row->object, "portal"));
 		top_path_reason(row, reason, sizeof(reason));
 	}
-	json_add_text(out, "state", row->state);
+	/* Programs know the states of the API. */
+	json_add_text(out, "state",
+		      row->stalled_ms > 0 ? text_of(row->object, "state") : row->state);
 	if (row->measured) {
 		add_rate(out, "iops", sample, row->io.ios);
 		add_rate(out, "read_bytes_per_s", sample, row->io.bytes_read);
@@ -65,6 +67,11 @@ static struct json_object *describe_row(const struct top_sample *sample, const s
 	}
 	if (row->io.ios > 0)
 		json_add_number(out, "latency_us", top_latency_us(row));
+	if (row->stalled_ms > 0) {
+		json_add_number(out, "stalled_ms", row->stalled_ms);
+		snprintf(reason, sizeof(reason), "the oldest request has waited for %.1f s",
+			 (double)row->stalled_ms / 1000);
+	}
 	json_add_number(out, "inflight", row->inflight);
 	if (row == map && row->held >= 0)
 		json_add_number(out, "held", row->held);

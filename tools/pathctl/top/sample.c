@@ -55,7 +55,7 @@ static void measure(struct top_row *path, struct json_object *before)
 {
 	const struct top_io now = counters_of(path->object), old = counters_of(before);
 	const struct top_io io = { now.ios - old.ios, now.bytes_read - old.bytes_read,
-				   now.bytes_written - old.bytes_written,
+				   now.bytes_written - old.bytes_written, now.ios - old.ios,
 				   now.waited_us - old.waited_us };
 
 	/* The counters start again if the path is recreated, or gets another disk. */
@@ -95,6 +95,7 @@ static void add_io(struct top_row *sum, const struct top_row *row)
 	sum->io.ios += row->io.ios;
 	sum->io.bytes_read += row->io.bytes_read;
 	sum->io.bytes_written += row->io.bytes_written;
+	sum->io.timed += row->io.timed;
 	sum->io.waited_us += row->io.waited_us;
 }
 
@@ -105,7 +106,7 @@ double top_rate(const struct top_sample *sample, int64_t count)
 
 int64_t top_latency_us(const struct top_row *row)
 {
-	return row->io.ios > 0 ? row->io.waited_us / row->io.ios : 0;
+	return row->io.timed > 0 ? row->io.waited_us / row->io.timed : 0;
 }
 
 /* ---- rows ---- */
@@ -123,6 +124,7 @@ static struct top_row row_of(struct json_object *object, const char *state, cons
 			  : is_among(degraded, state) ? TOP_DEGRADED
 						      : TOP_HEALTHY,
 		.inflight = number_of(stats, "inflight"),
+		.stalled_ms = number_of(stats, "stalled_ms"),
 		.held = number_of(stats, "queued"),
 		.errors = has(stats, "errors") ? number_of(stats, "errors") : -1,
 	};
@@ -153,6 +155,8 @@ static struct top_row volume_row_of(struct json_object *object, struct json_obje
 		row.name = text_of(object, "device");
 		row.held = -1;
 	}
+	if (row.stalled_ms > 0 && is_among("ok degraded", row.state))
+		row.state = "stalled";
 	if (row.health == TOP_HEALTHY && has_problem(status, is_disk ? "disks" : "maps", &row))
 		row.health = TOP_DEGRADED;
 	return row;
@@ -218,7 +222,6 @@ static void assign_paths(struct top_sample *sample)
 			if (sample->paths[i].health != TOP_HEALTHY && map->health == TOP_HEALTHY)
 				map->health = TOP_DEGRADED;
 		}
-		add_io(&sample->total, map);
 	}
 }
 
@@ -227,6 +230,26 @@ static struct top_row *find_volume(const struct top_sample *sample, const char *
 	const struct top_row key = { .name = name };
 
 	return bsearch(&key, sample->maps, sample->map_count, sizeof(key), compare_names);
+}
+
+/* The paths do not count the time for which a request was queued, or on a path that then failed. */
+static void measure_latencies(struct top_sample *sample, const struct top_sample *previous)
+{
+	for (size_t i = 0; i < previous->map_count && sample->elapsed_us > 0; i++) {
+		struct top_row *map = find_volume(sample, previous->maps[i].name);
+		struct json_object *before = member_of(previous->maps[i].object, "stats");
+		struct json_object *now = member_of(map ? map->object : NULL, "stats");
+		const int64_t timed = number_of(now, "completed") - number_of(before, "completed");
+		const int64_t waited_us = number_of(now, "waited_us") -
+					  number_of(before, "waited_us");
+
+		if (map && timed > 0 && waited_us >= 0) {
+			map->io.timed = timed;
+			map->io.waited_us = waited_us;
+		}
+	}
+	for (size_t i = 0; i < sample->map_count; i++)
+		add_io(&sample->total, &sample->maps[i]);
 }
 
 static void assign_details(struct top_sample *sample)
@@ -273,6 +296,8 @@ void top_sample_build(struct top_sample *sample, const struct top_sample *previo
 	qsort(sample->maps, sample->map_count, sizeof(*sample->maps), compare_names);
 	assign_details(sample);
 	assign_paths(sample);
+	qsort(sample->maps, sample->map_count, sizeof(*sample->maps), compare_names);
+	measure_latencies(sample, previous);
 }
 
 /* ---- sessions and their groups ---- */
@@ -413,7 +438,7 @@ static int64_t sort_value(const struct top_row *row, enum top_sort sort)
 	case TOP_SORT_THROUGHPUT:
 		return row->io.bytes_read + row->io.bytes_written;
 	case TOP_SORT_LATENCY:
-		return top_latency_us(row);
+		return MAX_OF(top_latency_us(row), row->stalled_ms * 1000);
 	case TOP_SORT_IN_FLIGHT:
 		return row->inflight;
 	case TOP_SORT_ERRORS:

@@ -29,7 +29,7 @@ struct top_io {
 	int64_t ios;
 	int64_t bytes_read;
 	int64_t bytes_written;
-	int64_t waited_us;
+	int64_t timed, waited_us; /* the requests whose latencies are known, and the sum of those */
 };
 
 /** A map, path, session, target or interface. The strings belong to the replies in the sample. */
@@ -41,8 +41,9 @@ struct top_row {
 	enum top_health health;
 	bool explained;   /* a problem includes the session of this path */
 	bool measured;    /* false if there are no earlier counters to compare with */
-	struct top_io io; /* since the previous sample; of a map, the sum of its paths */
+	struct top_io io; /* since the previous sample; a map has its own latency */
 	int64_t inflight;
+	int64_t stalled_ms;    /* the age of the oldest request of a map, if it is stalled */
 	int64_t held;          /* only maps hold requests */
 	int64_t errors;        /* since the object was created; -1: not measured */
 	struct top_row *paths; /* of a map; for a target or interface, its sessions */

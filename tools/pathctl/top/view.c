@@ -172,7 +172,10 @@ static struct number format_latency(const struct top_row *row)
 	const double ms = (double)top_latency_us(row) / 1000;
 	struct number number = { "-" };
 
-	if (row->io.ios > 0 && ms >= 9999.5)
+	if (row->stalled_ms > 0)
+		snprintf(number.text, sizeof(number.text), ">%llds",
+			 (long long)row->stalled_ms / 1000);
+	else if (row->io.ios > 0 && ms >= 9999.5)
 		snprintf(number.text, sizeof(number.text), "%.0fs", ms / 1000);
 	else if (row->io.ios > 0)
 		snprintf(number.text, sizeof(number.text), "%.*fms", (ms < 9.995) + (ms < 99.95),
@@ -586,7 +589,8 @@ const char top_view_help[] =
 	"               a standby path is used only if better paths fail\n"
 	"  IOPS         completed reads and writes per second\n"
 	"  READ, WRITE  bytes per second\n"
-	"  LATENCY      mean time of these reads and writes\n"
+	"  LATENCY      mean time of these reads and writes, for a map with their time\n"
+	"               in the queue; in a stall, the age of the oldest request\n"
 	"  FLIGHT       requests in flight on paths, without the HELD ones\n"
 	"  HELD         requests that wait for a path, or for older writes to finish\n"
 	"  ERRORS       errors since the map or path was created\n";

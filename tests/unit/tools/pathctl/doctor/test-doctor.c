@@ -294,7 +294,7 @@ static void cluster_disk_without_aptpl_is_reported(void **state)
 		"{\"parameters\":{\"sessions\":[]}}",
 		"{\"parameters\":{\"paths\":[]}}",
 		"{\"parameters\":{\"reservations\":[{\"map\":\"a\",\"state\":\"joined\",\"covered\":true,\"aptpl\":false},"
-		"{\"map\":\"b\",\"state\":\"joined\",\"covered\":true,\"aptpl\":true},{\"map\":\"c\",\"state\":\"off\",\"covered\":false}]}}",
+		"{\"map\":\"b\",\"state\":\"joined\",\"covered\":true,\"aptpl\":true},{\"map\":\"c\",\"state\":\"off\",\"covered\":false}],\"uncovered\":[\"c\"]}}",
 		NULL,
 	};
 	struct daemon daemon;
