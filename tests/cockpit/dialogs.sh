@@ -58,8 +58,8 @@ save_while_b_is_absent() { # COMMANDS: edit the open dialog
 }
 step "the weight of an absent path is kept" 'save_while_b_is_absent "fill \"Weight of path \$(path_at $a)\" 5" && is "$(settings weight)" "[5,50]"'
 step "an absent path stays the preferred one" 'ctl policy set $map failover --preferred "$(path_at $b)" >&2 &&
-	save_while_b_is_absent "fill \"Role of path \$(path_at $a)\" standby" && is "$(settings preferred)" "[false,true]"'
-ctl policy reset $map >&2
+	save_while_b_is_absent "fill \"Role of path \$(path_at $a)\" primary" && is "$(settings preferred)" "[false,true]"'
+ctl policy set $map default >&2
 
 # ---- faults ----
 
