@@ -49,9 +49,12 @@ static bool is_brief(const struct incident_member *member)
  */
 static bool is_step_of(const struct incident_member *step, const struct incident_member *main)
 {
+	/* The check that finds the cause of a failure can take some seconds. */
+	const uint64_t lead_us = is_brief(main) ? RECORD_LAG_US : INCIDENT_BRIEF_MS * 1000ULL;
+
 	if (step == main || step->first != main->first || !is_brief(step))
 		return false;
-	if (main->start_us - RECORD_LAG_US > step->end_us ||
+	if (main->start_us - lead_us > step->end_us ||
 	    step->start_us - RECORD_LAG_US > main->end_us)
 		return false;
 	if (!record_has_sessions_of(main->record, step->record))

@@ -143,12 +143,14 @@ problems() {
 		if .manual then " manual" else "" end] | sort | join(", ")'
 }
 # Prints the lines of each incident. An array or a map recovers in steps, so it omits further lines with a cause of
-# EXPECTED, and paths that are marginal after their failures.
+# EXPECTED, and paths that are marginal after their failures. A deep queue meets a fault before the check that finds its
+# cause, so that variant also omits other lines that lasted for less than 5 s.
 incidents_since() { # MICROSECONDS EXPECTED
-	ctl history --json | jq -r --argjson since "$1" --arg expected ", $2, " '.incidents[] | select(.start_us >= $since) | '"$not_cable"' |
+	ctl history --json | jq -r --argjson since "$1" --arg expected ", $2, " --argjson brief_us "$(is_variant deep && echo 5000000 || echo 0)" \
+		'.incidents[] | select(.start_us >= $since) | '"$not_cable"' |
 		[(.problems // [.])[] | select(.transient | not) | "\(.cause // .event // .code)" as $cause |
 		("\(.kind) \(.object | sub(":3260$"; "")) \($cause)" + if .end_us then "" else " open" end) as $line |
-		select(($expected | contains(", \($line), ")) or
+		select(($expected | contains(", \($line), ")) or (.end_us // infinite) - .start_us >= $brief_us and
 			(($cause == "path-marginal" or ($expected | contains(" \($cause), "))) and .kind != "interface" and .end_us | not)) |
 		$line] | sort | join(", ")'
 }

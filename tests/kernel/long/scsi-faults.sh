@@ -196,12 +196,13 @@ remains() { # VERDICT [INTERVAL [QUERY]]: for longer than two command timeouts
 		[ "$found" = "$1" ] || { echo "\"$1\" became \"$found\""; return 1; }
 	done
 }
-# One incident with CAUSE, or "none", has begun with the fault.
+# The problems that have begun with the fault are in one incident, and one of them has CAUSE; or there are "none".
 check_incidents() { # CAUSE
 	nap 30
 	ctl history >&2
-	ctl history --json | jq --argjson began "$began_us" '[.incidents[] | select(.start_us >= $began - 1e6) | '"$not_cable"' |
-		.name = (.cause // .event // "unknown")]' >"$work/incidents.json"
+	ctl history --json | jq --argjson began "$began_us" --arg cause "$1" '[.incidents[] | '"$not_cable"' |
+		[(.problems // [.])[] | select(.start_us >= $began - 1e6 and (.transient | not)) | .cause // .event // "unknown"] as $causes |
+		select($causes != []) | .name = if $causes | index($cause) then $cause else $causes[0] end]' >"$work/incidents.json"
 	equals "$name: the history has the cause" "$(jq -r 'map(.name) | .[0] //= "none" | join(",")' \
 		"$work/incidents.json")" "$1"
 	# A medium error is reported for a day.
