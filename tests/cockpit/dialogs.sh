@@ -64,12 +64,13 @@ ctl policy set $map default >&2
 # ---- faults ----
 
 start_traffic 3600 || exit 1
-proxy p1 drop >/dev/null
+# The writes wait until a new connection through the other portal has ended those of the failed one.
+proxy p0 silent >/dev/null && proxy p1 drop >/dev/null
 in_both_themes "a stall shows the age of its oldest request" 'see "[data-map=$map][data-state=stalled]" "> [0-9.]+ s" &&
-	see "[data-plot=\"Mean latency\"] strong" "oldest request" && ! shows .charts "no I/O"'
+	see "[data-plot=\"Mean latency\"] strong" "oldest request" && ! shows .charts "no I/O" && see ".box .badge.warning" ^lo$'
 step "pathctl top shows it too" 'ctl top --count 1 | grep "oldest request has waited"'
 in_both_themes "a portal that hangs is a warning with its cause" 'press Targets && see "td .badge.warning" "1 of 2 logged in" && see ".badge.danger" "$b ."'
-step "the latency then includes the time in the queue" 'wait_until 30 json_matches 0 ".maps[0].stats | .stalled == 0 and .waited_us > 5e6" ctl map list &&
+step "the latency then includes the time in the queue" 'proxy p0 pass >&2 && wait_until 60 json_matches 0 ".maps[0].stats | .stalled == 0 and .waited_us > 5e6" ctl map list &&
 	PATHD_SOCKET=$pathd_run/pathd.sock "$scenario_build/tools/pathd-metrics" </dev/null | awk "/^pathd_map_wait_seconds_total/ { found = \$NF > 5 } END { exit !found }"'
 proxy p1 pass >/dev/null
 for width in 1024 400; do

@@ -66,7 +66,7 @@ function drawBox({ name, label, sessions, problem }, speedOf, select) {
 
 	return h("li", { key: name ?? "/others" }, h(`button.box.${level}`,
 		{ type: "button", onclick: () => select(name ?? ""), title: problem ? `${problem.what}: ${problem.reason}` : name },
-		badge(level, label),
+		badge(level === "ok" && up < sessions.length ? "warning" : level, label),
 		h("small", problem && name ? problem.reason : [state, speed > 0 && up === sessions.length && ` · ${formatSpeed(speed)}`])));
 }
 
