@@ -371,18 +371,36 @@ void records_note_resend(struct records *records, uint32_t session_id)
 		store(records, record);
 }
 
+static bool is_failing_path(const char *cause)
+{
+	return strcmp(cause, "path-failed") == 0 || strcmp(cause, "path-marginal") == 0;
+}
+
+/* If a LUN keeps failing requests, its paths take turns at being failed and marginal. */
+static bool is_occurrence_of(const struct record *record, const struct problem *problem,
+			     uint64_t key)
+{
+	if (record->key == key)
+		return true;
+	return problem->cause && is_failing_path(problem->cause->name) &&
+	       is_failing_path(get_text(record->json, "cause")) && problem->maps.count > 0 &&
+	       record_lists_volume(record->json, problem->maps.names[0]);
+}
+
 uint64_t records_start_us(const struct records *records, const struct problem *problem)
 {
 	const uint64_t key = record_key_of_problem(problem);
 	const struct record *record, *latest = nullptr;
 
 	list_for_each(record, &records->all, node)
-		if (record->key == key && record->state != RECORD_CLOSED)
+		if (is_occurrence_of(record, problem, key) && record->state != RECORD_CLOSED &&
+		    (!latest || has_id(record) || !has_id(latest)))
 			latest = record;
 	if (!latest)
 		return 0;
 	list_for_each(record, &records->all, node)
-		if (record->key == key && record->incident_id == latest->incident_id)
+		if (is_occurrence_of(record, problem, key) &&
+		    record->incident_id == latest->incident_id)
 			break;
 	return get_number(record->json, "start_us");
 }
