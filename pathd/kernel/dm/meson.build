@@ -11,7 +11,7 @@ dm_table_dep = declare_dependency(
   include_directories : daemon_includes,
 )
 
-# The calls to libdevmapper. The tools link them too.
+# The calls to libdevmapper. The replacement for multipath links them too.
 dm_library_lib = static_library(
   'dm-library',
   files('library.c'),

@@ -10,46 +10,50 @@
 #include "base/cleanup.h"
 
 #include "doctor.h"
-#include "kernel/dm/library.h"
+#include "import/machine.h"
 #include "kernel/dm/table.h"
 #include "lib/json.h"
 
 #define HUNG_TASK_DEFAULT_S 120
 
 /*
- * Returns the parameters of a map's multipath target, which the caller frees, or NULL. With --root,
- * reads the output of `dmsetup table` from the file /dmsetup-table instead.
+ * Returns the output of `dmsetup table`, which the caller frees, or NULL. With --root, that is the
+ * file /dmsetup-table. Linking libdevmapper instead would slow down the start of every command.
  */
-static char *read_table(const struct doctor *doctor, const char *name, const char *uuid)
+static char *read_tables(const struct doctor *doctor)
 {
-	cleanup(fclosep) FILE *file = NULL;
-	char line[DM_TABLE_TEXT_MAX], found[DM_NAME_MAX + 1];
-	struct device device;
-	uint64_t size_sectors;
+	FILE *pipe;
 	char *text;
 
-	if (is_live_host(doctor)) {
-		device_target(uuid, true, &device, &size_sectors, &text, NULL);
-		return text;
-	}
-	file = machine_open(doctor, "/dmsetup-table");
-	while (file && fgets(line, sizeof(line), file)) {
-		int start = 0;
-
-		sscanf(line, "%128[^:]: %*u %*u multipath %n", found, &start);
-		if (start > 0 && strcmp(found, name) == 0)
-			return strndup(line + start, strcspn(line + start, "\n"));
-	}
-	return NULL;
+	if (!is_live_host(doctor))
+		return machine_text(doctor->root, "/dmsetup-table");
+	pipe = popen(
+		"PATH=$PATH:/usr/sbin:/sbin timeout 30 dmsetup table --target multipath 2>/dev/null",
+		"re");
+	text = machine_read_all(pipe);
+	if (pipe)
+		pclose(pipe);
+	return text;
 }
 
-static bool queues_without_path(const struct doctor *doctor, const char *name, const char *uuid)
+static bool queues_without_path(const char *tables, const char *name)
 {
-	cleanup(freep) char *text = read_table(doctor, name, uuid);
+	cleanup(freep) char *lines = strdup(tables ?: "");
 	cleanup(freep) struct dm_table *table = NULL;
 	struct dm_table_lists lists;
+	char *rest = lines;
 
-	return text && dm_table_parse_any(text, &table, &lists, NULL) == 0 && table->queue;
+	for (const char *line; (line = strsep(&rest, "\n"));) {
+		int start = 0;
+
+		if (strncmp(line, name, strlen(name)) == 0)
+			sscanf(line + strlen(name), ": %*u %*u multipath %n", &start);
+		if (start > 0)
+			return dm_table_parse_any(line + strlen(name) + start, &table, &lists,
+						  NULL) == 0 &&
+			       table->queue;
+	}
+	return false;
 }
 
 /* Returns the daemon's map of this name, or NULL. */
@@ -64,13 +68,12 @@ static struct json_object *daemon_map(const struct doctor *doctor, const char *n
 	return NULL;
 }
 
-static void check_unmanaged_map(struct doctor *doctor, const char *dir)
+static void check_unmanaged_map(struct doctor *doctor, const char *dir, const char *tables)
 {
 	char name[128], what[140], remedy[256];
 
 	FILE_TEXT_COPY(name, file_line("%s/dm/name", dir));
-	if (!*block_map_wwid(dir).text || !*name ||
-	    !queues_without_path(doctor, name, file_line("%s/dm/uuid", dir).text))
+	if (!*block_map_wwid(dir).text || !*name || !queues_without_path(tables, name))
 		return;
 	snprintf(what, sizeof(what), "map %s", name);
 	snprintf(remedy, sizeof(remedy),
@@ -85,9 +88,12 @@ static void check_unmanaged_map(struct doctor *doctor, const char *dir)
 
 static void check_unmanaged_maps(struct doctor *doctor)
 {
-	device_start();
-	files_each(dir, files_find("%s/sys/block/dm-*", doctor->root))
-		check_unmanaged_map(doctor, dir);
+	cleanup(freep) char *tables = NULL;
+
+	files_each(dir, files_find("%s/sys/block/dm-*", doctor->root)) {
+		tables = tables ?: read_tables(doctor);
+		check_unmanaged_map(doctor, dir, tables);
+	}
 }
 
 /* dm-multipath has its own queueing timeout. It applies to all maps and is off by default. */

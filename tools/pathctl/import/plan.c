@@ -2,11 +2,13 @@
 #include "plan.h"
 
 #include <errno.h>
+#include <json-c/json.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cleanup.h"
+#include "lib/json.h"
 #include "base/hex.h"
 #include "config/syntax.h"
 #include "pathd/iscsi-name.h"
@@ -43,6 +45,8 @@ void plan_free(struct plan *plan)
 	}
 	for (size_t i = 0; i < plan->setting_count; i++)
 		free_setting(&plan->settings[i]);
+	json_object_put(plan->by_section);
+	json_object_put(plan->by_value);
 	free(plan->logins);
 	free(plan->decisions);
 	free(plan->built_in);
@@ -185,6 +189,31 @@ static int check_line(const char *section, const char *key, const char *value, s
 	return 0;
 }
 
+static void add_position(struct json_object **index, const char *text, size_t position)
+{
+	if (!*index)
+		*index = plan_check_alloc(json_object_new_object());
+	if (!has(*index, text))
+		json_object_object_add(*index, text,
+				       plan_check_alloc(json_object_new_array_ext(1)));
+	json_object_array_add(member_of(*index, text), json_object_new_uint64(position));
+}
+
+static void index_setting(struct plan *plan, size_t position)
+{
+	add_position(&plan->by_section, plan->settings[position].section, position);
+	add_position(&plan->by_value, plan->settings[position].value, position);
+}
+
+/* Returns the setting number @n of those that @index has under @text, or NULL after the last. */
+static const struct plan_setting *indexed(const struct plan *plan, struct json_object *index,
+					  const char *text, size_t n)
+{
+	struct json_object *position = element_of(index, text, n);
+
+	return position ? &plan->settings[json_object_get_uint64(position)] : NULL;
+}
+
 static void append(struct plan *plan, const char *section, const char *key, const char *value)
 {
 	plan->settings = grow(plan->settings, plan->setting_count, sizeof(*plan->settings));
@@ -193,43 +222,49 @@ static void append(struct plan *plan, const char *section, const char *key, cons
 		.key = plan_check_alloc(strdup(key)),
 		.value = plan_check_alloc(strdup(value)),
 	};
+	index_setting(plan, plan->setting_count - 1);
 }
 
 size_t plan_count(const struct plan *plan, const char *section, const char *key)
 {
+	const struct plan_setting *setting;
 	size_t count = 0;
 
-	for (size_t i = 0; i < plan->setting_count; i++)
-		count += strcmp(plan->settings[i].section, section) == 0 &&
-			 strcmp(plan->settings[i].key, key) == 0;
+	for (size_t i = 0; (setting = indexed(plan, plan->by_section, section, i)); i++)
+		count += strcmp(setting->key, key) == 0;
 	return count;
 }
 
 const char *plan_get(const struct plan *plan, const char *section, const char *key)
 {
-	for (size_t i = 0; i < plan->setting_count; i++)
-		if ((!section || strcmp(plan->settings[i].section, section) == 0) &&
-		    strcmp(plan->settings[i].key, key) == 0)
-			return plan->settings[i].value;
+	for (size_t i = 0; i < plan->setting_count; i++) {
+		const struct plan_setting *setting =
+			section ? indexed(plan, plan->by_section, section, i) : &plan->settings[i];
+
+		if (!setting)
+			break;
+		if (strcmp(setting->key, key) == 0)
+			return setting->value;
+	}
 	return NULL;
 }
 
 bool plan_has(const struct plan *plan, const char *section, const char *key, const char *value)
 {
-	for (size_t i = 0; i < plan->setting_count; i++)
-		if (strcmp(plan->settings[i].section, section) == 0 &&
-		    strcmp(plan->settings[i].key, key) == 0 &&
-		    strcmp(plan->settings[i].value, value) == 0)
+	const struct plan_setting *setting;
+
+	for (size_t i = 0; (setting = indexed(plan, plan->by_section, section, i)); i++)
+		if (strcmp(setting->key, key) == 0 && strcmp(setting->value, value) == 0)
 			return true;
 	return false;
 }
 
 bool plan_uses(const struct plan *plan, const char *key, const char *value, const char *section)
 {
-	for (size_t i = 0; i < plan->setting_count; i++)
-		if (strcmp(plan->settings[i].key, key) == 0 &&
-		    strcmp(plan->settings[i].value, value) == 0 &&
-		    strcmp(plan->settings[i].section, section) != 0)
+	const struct plan_setting *setting;
+
+	for (size_t i = 0; (setting = indexed(plan, plan->by_value, value, i)); i++)
+		if (strcmp(setting->key, key) == 0 && strcmp(setting->section, section) != 0)
 			return true;
 	return false;
 }
@@ -289,6 +324,10 @@ void plan_drop_sections(struct plan *plan, const char *prefix)
 			plan->lines[lines++] = plan->lines[i];
 	plan->setting_count = settings;
 	plan->line_count = lines;
+	json_object_put(take(plan->by_section));
+	json_object_put(take(plan->by_value));
+	for (size_t i = 0; i < plan->setting_count; i++)
+		index_setting(plan, i);
 }
 
 void plan_drop_logins(struct plan *plan)
@@ -343,10 +382,8 @@ int plan_set_secret(struct plan *plan, const char *section, const char *key, con
 
 static bool section_seen_before(const struct plan *plan, size_t setting)
 {
-	for (size_t i = 0; i < setting; i++)
-		if (strcmp(plan->settings[i].section, plan->settings[setting].section) == 0)
-			return true;
-	return false;
+	return indexed(plan, plan->by_section, plan->settings[setting].section, 0) !=
+	       &plan->settings[setting];
 }
 
 size_t plan_count_sections(const struct plan *plan, const char *prefix)
@@ -362,11 +399,12 @@ size_t plan_count_sections(const struct plan *plan, const char *prefix)
 static void print_section(FILE *out, const struct plan *plan, size_t first)
 {
 	const char *section = plan->settings[first].section;
+	const struct plan_setting *setting;
 
 	fprintf(out, "\n[%s]\n", section);
-	for (size_t i = first; i < plan->setting_count; i++)
-		if (strcmp(plan->settings[i].section, section) == 0 && plan->settings[i].key[0])
-			fprintf(out, "%s = %s\n", plan->settings[i].key, plan->settings[i].value);
+	for (size_t i = 0; (setting = indexed(plan, plan->by_section, section, i)); i++)
+		if (setting->key[0])
+			fprintf(out, "%s = %s\n", setting->key, setting->value);
 }
 
 char *plan_text(const struct plan *plan)

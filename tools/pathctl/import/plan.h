@@ -57,6 +57,7 @@ struct plan {
 	size_t secret_count;
 	struct plan_setting *settings;
 	size_t setting_count;
+	struct json_object *by_section, *by_value; /* each member has positions in ->settings */
 	bool skips_manual; /* input: the import leaves sessions with a manual startup to iscsid */
 	bool keeps_iscsid; /* input: the import leaves all sessions to iscsid */
 	const struct plan *earlier; /* input: the import that a new conversion replaces, or NULL */
