@@ -11,6 +11,7 @@
 #   scale.sh top N SECONDS ROUNDS    N scsi_debug disks on four hosts, with pathctl top; see ../top.sh
 #   scale.sh detach N                one LIO target with two portals and N LUNs, which are all detached
 . "$PATHD_SOURCE/tests/kernel/lib.sh"
+. "$PATHD_SOURCE/tests/bench/kernel/backstores.sh"
 scale_py=$PATHD_SOURCE/tests/bench/kernel/scale.py
 # Runs COMMAND with wait_until disabled, because polling processes would disturb the measurement.
 without_waiting() { # COMMAND…
@@ -96,22 +97,6 @@ top() { # N SECONDS ROUNDS
 
 # ---- a host with many iSCSI paths ----
 
-# Creates the backstores in batches. A process for each step of each LUN would take minutes.
-create_backstores() { # N MIB: sets the array $backstores
-	local i directory
-	backstores=()
-	for ((i = 0; i < $1; i++)); do
-		backstores+=("disk$((10000 + i))")
-	done
-	start_lio
-	mkdir -p "${backstores[@]/#/$lio/core/fileio_0/}"
-	for i in "${backstores[@]}"; do
-		directory=$lio/core/fileio_0/$i
-		echo "fd_dev_name=/tmp/$i.img,fd_dev_size=$(($2 << 20))" >"$directory/control"
-		echo 1 >"$directory/enable"
-		echo "serial-$i" >"$directory/wwn/vpd_unit_serial"
-	done
-}
 # The array has three more backstores than the host has LUNs, for the volumes that are attached later.
 create_array() { # SHAPE N
 	local first
