@@ -164,6 +164,16 @@ bool call_texts(struct call *call, const char *name, const char **out, size_t *c
 	return true;
 }
 
+bool call_members(struct call *call, const char *out[CALL_TEXTS_MAX + 1])
+{
+	size_t count;
+
+	if (!call_texts(call, "members", out, &count))
+		return false;
+	out[count] = NULL;
+	return true;
+}
+
 /* ---- replies ---- */
 
 static void send_reply(struct call *call, struct json_object *parameters, const char *error,

@@ -57,6 +57,12 @@ struct json_object *call_object(const struct call *call, const char *name);
 #define CALL_TEXTS_MAX 64
 
 /**
+ * call_members - read the parameter `members` as a list for object_new_with(). Returns false if it
+ * is invalid, after finishing the call.
+ */
+bool call_members(struct call *call, const char *out[CALL_TEXTS_MAX + 1]);
+
+/**
  * call_texts - read an array of at most CALL_TEXTS_MAX strings. A missing array is empty.
  *
  * Returns false if the parameter is invalid. The call has then been finished with an error.

@@ -19,17 +19,28 @@
 
 static void on_list(struct call *call)
 {
-	call_reply_with(call, "maps", manager_format_maps(call_manager(call)));
+	const char *name = call_text(call, "map");
+	const char *members[CALL_TEXTS_MAX + 1];
+	struct fault fault = { 0 };
+
+	if (!call_members(call, members))
+		return;
+	if (name && manager_find_map(call_manager(call), name, &(uint32_t){ 0 }, &fault) < 0)
+		call_fault(call, "map", name, &fault);
+	else
+		call_reply_with(call, "maps",
+				manager_format_maps(call_manager(call), name, members));
 }
 
 void call_reply_map(struct call *call, const char *name)
 {
 	struct manager *manager = call_manager(call);
-	struct json_object *maps = manager_describe_maps(manager, name);
+	const char *const all[] = { NULL };
+	struct json_object *maps = manager_format_maps(manager, name, all);
 	struct json_object *parameters = json_object_new_object();
 
 	put(parameters, "map", json_object_get(json_object_array_get_idx(maps, 0)));
-	put(parameters, "paths", manager_describe_paths(manager, name, -1));
+	put(parameters, "paths", manager_format_paths(manager, name, -1, all));
 	json_object_put(maps);
 	call_reply(call, parameters);
 }
@@ -62,11 +73,9 @@ static void on_alias(struct call *call)
 	const char *map = call_text(call, "map");
 	const char *alias = call_text(call, "alias");
 	const struct manager_reply reply = call_await(call, "map", map);
-	struct manager_status status = { 0 };
 	struct fault fault = { 0 };
 
-	manager_status(call_manager(call), &status);
-	if (alias && strcmp(status.plane, "kernel") == 0)
+	if (alias && strcmp(manager_plane_name(call_manager(call)), "kernel") == 0)
 		fault_set_cause(&fault, CAUSE_ENGINE_ONLY, -EOPNOTSUPP,
 				"aliases are NBD export names and require plane = engine; use "
 				"`pathctl map rename` to rename the device");

@@ -148,9 +148,11 @@ static void on_list(struct call *call)
 {
 	const char *map = call_text(call, "map");
 	struct fault fault = { 0 };
+	const char *members[CALL_TEXTS_MAX + 1];
 	int64_t session = -1;
 
-	if (!call_number(call, "session", 0, PLANE_SESSIONS_MAX - 1, &session))
+	if (!call_number(call, "session", 0, PLANE_SESSIONS_MAX - 1, &session) ||
+	    !call_members(call, members))
 		return;
 	if (map && manager_find_volume(call_manager(call), map, &fault) < 0) {
 		call_fault(call, "map", map, &fault);
@@ -158,8 +160,9 @@ static void on_list(struct call *call)
 	}
 	call_reply_with(call, "paths",
 			call_flag(call, "latency")
-				? manager_describe_timed_paths(call_manager(call), map, session)
-				: manager_format_paths(call_manager(call), map, session));
+				? manager_describe_timed_paths(call_manager(call), map, session,
+							       members)
+				: manager_format_paths(call_manager(call), map, session, members));
 }
 
 static void reply_unchanged(struct call *call, const char *why)

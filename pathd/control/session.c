@@ -33,9 +33,12 @@ static bool has_session(struct call *call, int64_t session, struct json_object *
 
 static void on_list(struct call *call)
 {
-	call_reply_with(call, "sessions",
-			manager_describe_sessions(call_manager(call), call_text(call, "target"),
-						  -1));
+	const char *members[CALL_TEXTS_MAX + 1];
+
+	if (call_members(call, members))
+		call_reply_with(call, "sessions",
+				manager_format_sessions(call_manager(call),
+							call_text(call, "target"), members));
 }
 
 static void on_get(struct call *call)

@@ -96,12 +96,10 @@ static void on_status(struct call *call)
 static void on_version(struct call *call)
 {
 	struct json_object *parameters = json_object_new_object();
-	struct manager_status status = { 0 };
 
-	manager_status(call_manager(call), &status);
 	put_text(parameters, "version", PATHD_VERSION);
 	put_text(parameters, "interface", CONTROL_INTERFACE);
-	put_text(parameters, "plane", status.plane);
+	put_text(parameters, "plane", manager_plane_name(call_manager(call)));
 	call_reply(call, parameters);
 }
 

@@ -133,8 +133,11 @@ struct path *plain_disk_find(const struct manager *manager, const char *name)
 
 struct map *map_find(const struct manager *manager, const char *name)
 {
+	const struct map_record *record = map_record_find_indexed(manager, name);
 	struct map *map;
 
+	if (record && record->map)
+		return record->map;
 	list_for_each(map, &manager->maps->all, node)
 		if (map_record_matches_name(map->record, name))
 			return map;

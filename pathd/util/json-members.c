@@ -18,7 +18,9 @@ struct members {
 	char *text;
 	size_t length;
 	size_t capacity;
-	bool failed; /* out of memory */
+	bool failed;               /* out of memory */
+	const char *const *wanted; /* see object_new_with() */
+	const char *outer;         /* the member that this object is part of; NULL: none */
 };
 
 static int print_members(struct json_object *object, struct printbuf *out, int level, int flags)
@@ -39,16 +41,23 @@ static void free_members(struct json_object *object, void *owner)
 	free(members);
 }
 
-struct json_object *write_only_object_new(void)
+static struct json_object *new_write_only(const char *const *wanted, const char *outer)
 {
 	struct members *members = calloc(1, sizeof(*members));
 	struct json_object *object = members ? json_object_new_boolean(false) : NULL;
 
-	if (object)
-		json_object_set_serializer(object, print_members, members, free_members);
-	else
+	if (!object) {
 		free(members);
+		return NULL;
+	}
+	*members = (struct members){ .wanted = wanted, .outer = outer };
+	json_object_set_serializer(object, print_members, members, free_members);
 	return object;
+}
+
+struct json_object *object_new_with(const char *const *wanted)
+{
+	return wanted ? new_write_only(wanted, NULL) : json_object_new_object();
 }
 
 /* Returns NULL for an ordinary object. */
@@ -58,9 +67,44 @@ static struct members *members_of(struct json_object *object)
 							      : NULL;
 }
 
-struct json_object *object_new_like(struct json_object *parent)
+struct json_object *object_new_like(struct json_object *parent, const char *name)
 {
-	return members_of(parent) ? write_only_object_new() : json_object_new_object();
+	const struct members *members = members_of(parent);
+
+	return members ? new_write_only(members->wanted, name) : json_object_new_object();
+}
+
+/* If the first component of @path is @name, returns the other components, or else NULL. */
+static const char *below(const char *path, const char *name)
+{
+	while (*name && *name == *path)
+		name++, path++;
+	if (*name || (*path && *path != '.'))
+		return NULL;
+	return *path ? path + 1 : path;
+}
+
+static bool is_wanted(const struct members *members, const char *name)
+{
+	if (!members || !members->wanted || !*members->wanted)
+		return true;
+	for (const char *const *wanted = members->wanted; *wanted; wanted++) {
+		const char *path = members->outer ? below(*wanted, members->outer) : *wanted;
+
+		if (path && ((members->outer && !*path) || below(path, name)))
+			return true;
+	}
+	return false;
+}
+
+bool members_include(const char *const *wanted, const char *name)
+{
+	return is_wanted(&(struct members){ .wanted = wanted }, name);
+}
+
+bool object_wants(struct json_object *object, const char *name)
+{
+	return is_wanted(members_of(object), name);
 }
 
 static void append(struct members *members, const char *text, size_t length)
@@ -139,6 +183,8 @@ void put_text(struct json_object *object, const char *name, const char *text)
 	cleanup(freep) char *clean = NULL;
 	size_t good = 0;
 
+	if (!is_wanted(members, name))
+		return;
 	if (!text)
 		text = "";
 	while (text[good] >= ' ' && text[good] <= '~')
@@ -180,6 +226,8 @@ void put_number(struct json_object *object, const char *name, uint64_t number)
 
 	if (number > INT64_MAX)
 		number = INT64_MAX;
+	if (!is_wanted(members, name))
+		return;
 	if (members)
 		append_number(members, name, number);
 	else
@@ -191,6 +239,8 @@ void put_flag(struct json_object *object, const char *name, bool flag)
 	struct members *members = members_of(object);
 	const char *text = flag ? "true" : "false";
 
+	if (!is_wanted(members, name))
+		return;
 	if (members)
 		append_member(members, name, text, strlen(text));
 	else
@@ -201,6 +251,10 @@ void put(struct json_object *object, const char *name, struct json_object *value
 {
 	struct members *members = members_of(object);
 
+	if (!is_wanted(members, name)) {
+		json_object_put(value);
+		return;
+	}
 	if (members) {
 		append_value(members, name, value);
 		return;

@@ -12,16 +12,26 @@
 struct json_object;
 
 /**
- * write_only_object_new - create an object that stores its members as JSON text.
+ * object_new_with - create a write-only object, which stores its members as JSON text.
  *
  * Only the functions in this file can add members, and none can be read back. The object can be put
  * into an array or object, serialized and released as usual. All this takes a fraction of the time
  * of an ordinary object, which matters for long lists that clients poll.
+ *
+ * @wanted: the only members that the object accepts, such as "name" or "stats.errors"; terminated
+ *   by NULL, and valid while members are added. An empty list accepts all. If @wanted is NULL,
+ *   the object is an ordinary one.
  */
-struct json_object *write_only_object_new(void);
+struct json_object *object_new_with(const char *const *wanted);
 
-/** object_new_like - create an object that is write-only if @parent is. */
-struct json_object *object_new_like(struct json_object *parent);
+/** members_include - return whether an object with the list @wanted would accept the member. */
+bool members_include(const char *const *wanted, const char *name);
+
+/** object_new_like - create an object for the member @name. It is write-only if @parent is. */
+struct json_object *object_new_like(struct json_object *parent, const char *name);
+
+/** object_wants - return whether @object accepts the member, to avoid computing a costly value. */
+bool object_wants(struct json_object *object, const char *name);
 
 /**
  * put_text - add a string member.

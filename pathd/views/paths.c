@@ -119,11 +119,6 @@ static struct json_object *put_stats(struct json_object *out, const struct path 
 	return out;
 }
 
-static struct json_object *describe_stats(const struct path *path)
-{
-	return put_stats(json_object_new_object(), path);
-}
-
 static struct json_object *describe_holds(const struct path *path)
 {
 	static const struct {
@@ -206,8 +201,10 @@ static struct json_object *put_path(struct json_object *out, const struct path *
 	put_text(out, "target", nexus_shown_target(path->nexus));
 	put_text(out, "portal", path->nexus->portal);
 	put_text(out, "transport", nexus_shown_transport(path->nexus));
-	nexus_adapter(path->nexus, name);
-	put_text(out, "adapter", name);
+	if (object_wants(out, "adapter")) {
+		nexus_adapter(path->nexus, name);
+		put_text(out, "adapter", name);
+	}
 	put_text(out, "interface", path->nexus->interface);
 	put_text(out, "map", map_of(path));
 	put_text(out, "wwid", path->dsm.has_lun ? path->dsm.lun.identity.wwid : "");
@@ -218,25 +215,17 @@ static struct json_object *put_path(struct json_object *out, const struct path *
 	put_usable(out, path);
 	put_flag(out, "in_use", path->in_use);
 	put_text(out, "rank", rank_names[path_rank(path)]);
-	put(out, "holds", describe_holds(path));
+	if (object_wants(out, "holds"))
+		put(out, "holds", describe_holds(path));
 	put_selection(out, path);
 	put_number(out, "failures", path->failures);
 	put_number(out, "since_us", path->since_us);
 	put_text(out, "last_event", path->origin.last_event);
 	if (path->origin.last_event_us > 0)
 		put_number(out, "last_event_us", path->origin.last_event_us);
-	put(out, "stats", put_stats(object_new_like(out), path));
+	if (object_wants(out, "stats"))
+		put(out, "stats", put_stats(object_new_like(out, "stats"), path));
 	return out;
-}
-
-static struct json_object *describe_path(const struct path *path)
-{
-	return put_path(json_object_new_object(), path);
-}
-
-static struct json_object *format_path(const struct path *path)
-{
-	return put_path(write_only_object_new(), path);
 }
 
 static struct json_object *describe_latency(const struct latency *latency)
@@ -252,11 +241,11 @@ static struct json_object *describe_latency(const struct latency *latency)
 	return out;
 }
 
-static struct json_object *describe_timed_path(const struct path *path)
+static struct json_object *put_timed_path(struct json_object *out, const struct path *path)
 {
 	const struct plane_path_stats stats = read_stats(path);
-	struct json_object *out = describe_path(path);
 
+	put_path(out, path);
 	if (stats.has_latency)
 		put(out, "io_latency", describe_latency(&stats.latency));
 	put(out, "check_latency", describe_latency(&path->latency.check));
@@ -314,9 +303,10 @@ static void visit_paths(struct manager *manager, const char *map,
 }
 
 struct listing {
-	struct json_object *array;
-	int64_t session; /* -1: all */
-	struct json_object *(*describe)(const struct path *path);
+	struct json_object *(*put)(struct json_object *out, const struct path *path);
+	int64_t session;            /* -1: all */
+	const char *const *members; /* of write-only objects; NULL: ordinary objects */
+	struct json_object *paths;
 };
 
 static void add(void *owner, const struct path *path)
@@ -324,39 +314,43 @@ static void add(void *owner, const struct path *path)
 	const struct listing *listing = owner;
 
 	if (listing->session < 0 || listing->session == path->nexus->id)
-		json_object_array_add(listing->array, listing->describe(path));
+		json_object_array_add(listing->paths,
+				      listing->put(object_new_with(listing->members), path));
 }
 
-static struct json_object *list(struct manager *manager, const char *map, int64_t session,
-				struct json_object *(*describe)(const struct path *path))
+static struct json_object *list(struct manager *manager, const char *map, struct listing listing)
 {
-	struct listing listing = { json_object_new_array(), session, describe };
-
-	maps_read_counters(manager, map);
+	listing.paths = json_object_new_array();
+	if (members_include(listing.members, "stats"))
+		maps_read_counters(manager, map);
 	visit_paths(manager, map, add, &listing);
-	return listing.array;
+	return listing.paths;
 }
 
 struct json_object *manager_describe_paths(struct manager *manager, const char *map,
 					   int64_t session)
 {
-	return list(manager, map, session, describe_path);
+	return list(manager, map, (struct listing){ .put = put_path, .session = session });
 }
 
-struct json_object *manager_format_paths(struct manager *manager, const char *map, int64_t session)
+struct json_object *manager_format_paths(struct manager *manager, const char *map, int64_t session,
+					 const char *const *members)
 {
-	return list(manager, map, session, format_path);
+	return list(manager, map,
+		    (struct listing){ .put = put_path, .session = session, .members = members });
 }
 
 struct json_object *manager_describe_timed_paths(struct manager *manager, const char *map,
-						 int64_t session)
+						 int64_t session, const char *const *members)
 {
-	return list(manager, map, session, describe_timed_path);
+	return list(manager, map,
+		    (struct listing){
+			    .put = put_timed_path, .session = session, .members = members });
 }
 
 struct json_object *manager_describe_path_stats(struct manager *manager, const char *map)
 {
-	return list(manager, map, -1, describe_stats);
+	return list(manager, map, (struct listing){ .put = put_stats, .session = -1 });
 }
 
 /* ---- views for internal callers ---- */

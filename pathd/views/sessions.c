@@ -69,10 +69,9 @@ static const struct iscsi_negotiated *negotiated_of(const struct session *sessio
 								      : &nothing;
 }
 
-static struct json_object *describe_negotiated(const struct iscsi_parameters *agreed)
+static struct json_object *put_negotiated(struct json_object *out,
+					  const struct iscsi_parameters *agreed)
 {
-	struct json_object *out = json_object_new_object();
-
 	put_flag(out, "header_digest", agreed->header_digest);
 	put_flag(out, "data_digest", agreed->data_digest);
 	put_flag(out, "initial_r2t", agreed->initial_r2t);
@@ -99,12 +98,11 @@ static const char *source_of(const struct store_options *options, uint32_t bit, 
 					    : "login";
 }
 
-static struct json_object *describe_option(const struct session *session,
-					   const struct login_option *option)
+static struct json_object *put_option(struct json_object *out, const struct session *session,
+				      const struct login_option *option)
 {
 	const struct store_options *options = session->options;
 	const uint32_t value = options_value(session->nexus.manager, options, option->number);
-	struct json_object *out = json_object_new_object();
 
 	put_text(out, "option", option->option);
 	put_text(out, "value",
@@ -167,16 +165,16 @@ static void put_options(struct json_object *out, const struct session *session)
 	struct json_object *options = json_object_new_array();
 
 	for (size_t i = 0; session->options && i < LOGIN_OPTION_COUNT; i++)
-		json_object_array_add(options, describe_option(session, &login_option_table[i]));
+		json_object_array_add(options, put_option(object_new_like(out, "options"), session,
+							  &login_option_table[i]));
 	put(out, "options", options);
 }
 
 /* ---- lists ---- */
 
-static struct json_object *describe_stats(struct nexus *nexus)
+static struct json_object *put_stats(struct json_object *out, struct nexus *nexus)
 {
 	const struct manager *manager = nexus->manager;
-	struct json_object *out = json_object_new_object();
 	struct plane_session_stats stats = { 0 };
 
 	manager->setup.plane_ops->session_stats(manager->plane, nexus->id, &stats);
@@ -228,7 +226,8 @@ static void put_names(struct json_object *out, const struct session *session)
 	put_flag(out, "redirected", session->link.redirected);
 	put_flag(out, "ipsec", session->link.ipsec && session->nexus.number != 0);
 	put_number(out, "cid", negotiated_of(session)->cid);
-	put_number(out, "portal_set", session->target ? portal_set_number(session) : 0);
+	if (object_wants(out, "portal_set"))
+		put_number(out, "portal_set", session->target ? portal_set_number(session) : 0);
 	put_text(out, "isid", text);
 	put_number(out, "tsih", negotiated_of(session)->tsih);
 }
@@ -260,17 +259,17 @@ static void put_hardware_auth(struct json_object *out, const struct hardware_ses
 	put_flag(out, "uses_previous_credentials", false);
 }
 
-static struct json_object *describe_session(struct nexus *nexus)
+static struct json_object *put_session(struct json_object *out, struct nexus *nexus)
 {
 	const struct session *session = session_of(nexus);
 	const struct scsi_port *hardware = nexus_hardware_session(nexus);
 	const struct iscsi_address *address = hardware ? &hardware->session.address
 						       : &session->identity.address;
 	const struct iscsi_parameters *agreed = &negotiated_of(session)->parameters;
-	struct json_object *out = json_object_new_object();
-	char skipped[400];
+	char skipped[400] = "";
 
-	skipped_luns_format(nexus, skipped, sizeof(skipped));
+	if (object_wants(out, "skipped_luns"))
+		skipped_luns_format(nexus, skipped, sizeof(skipped));
 	put_number(out, "id", nexus->id);
 	put_text(out, "transport", nexus_shown_transport(nexus));
 	put_text(out, "target", nexus_shown_target(nexus));
@@ -292,19 +291,23 @@ static struct json_object *describe_session(struct nexus *nexus)
 		put_hardware_auth(out, &hardware->session);
 	else
 		put_auth(out, session);
-	put_options(out, session);
+	if (object_wants(out, "options"))
+		put_options(out, session);
 	put_attempts(out, session, nexus);
 	put_number(out, "paths", nexus->paths_by_lun.count);
 	put_text(out, "skipped_luns", skipped);
 	put_number(out, "error_recovery_level", agreed->error_recovery_level);
-	if (nexus->number != 0 && !hardware)
-		put(out, "agreed", describe_negotiated(agreed));
-	put(out, "stats", describe_stats(nexus));
+	if (nexus->number != 0 && !hardware && object_wants(out, "agreed"))
+		put(out, "agreed", put_negotiated(object_new_like(out, "agreed"), agreed));
+	if (object_wants(out, "stats"))
+		put(out, "stats", put_stats(object_new_like(out, "stats"), nexus));
 	return out;
 }
 
 static struct json_object *list(struct manager *manager, const char *target, int64_t session,
-				struct json_object *(*describe)(struct nexus *nexus))
+				const char *const *members,
+				struct json_object *(*put_one)(struct json_object *out,
+							       struct nexus *nexus))
 {
 	struct json_object *sessions = json_object_new_array();
 	struct nexus *nexus;
@@ -312,14 +315,20 @@ static struct json_object *list(struct manager *manager, const char *target, int
 	list_for_each(nexus, &manager->maps->nexuses, node)
 		if ((!target || strcasecmp(target, nexus_shown_target(nexus)) == 0) &&
 		    (session < 0 || session == nexus->id))
-			json_object_array_add(sessions, describe(nexus));
+			json_object_array_add(sessions, put_one(object_new_with(members), nexus));
 	return sessions;
 }
 
 struct json_object *manager_describe_sessions(struct manager *manager, const char *target,
 					      int64_t session)
 {
-	return list(manager, target, session, describe_session);
+	return list(manager, target, session, NULL, put_session);
+}
+
+struct json_object *manager_format_sessions(struct manager *manager, const char *target,
+					    const char *const *members)
+{
+	return list(manager, target, -1, members, put_session);
 }
 
 struct json_object *manager_describe_slow_failover(struct manager *manager)
@@ -348,5 +357,5 @@ struct json_object *manager_describe_slow_failover(struct manager *manager)
 
 struct json_object *manager_describe_session_stats(struct manager *manager)
 {
-	return list(manager, NULL, -1, describe_stats);
+	return list(manager, NULL, -1, NULL, put_stats);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <json-c/json.h>
+#include <string.h>
 
 #include "json.h"
 
@@ -48,6 +49,19 @@ struct json_object *element_of(struct json_object *object, const char *name, siz
 	return index < length_of(object, name)
 		       ? json_object_array_get_idx(member_of(object, name), index)
 		       : NULL;
+}
+
+void json_add_words(struct json_object *object, const char *name, const char *words)
+{
+	if (!has(object, name))
+		json_object_object_add(object, name, json_object_new_array());
+	while (*words) {
+		const size_t length = strcspn(words, " ");
+
+		json_object_array_add(member_of(object, name),
+				      json_object_new_string_len(words, (int)length));
+		words += length + strspn(words + length, " ");
+	}
 }
 
 void json_add_text(struct json_object *object, const char *name, const char *value)

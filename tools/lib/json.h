@@ -22,6 +22,9 @@ struct json_object *member_of(struct json_object *object, const char *name);
 size_t length_of(struct json_object *object, const char *name);
 struct json_object *element_of(struct json_object *object, const char *name, size_t index);
 
+/** Append each of the space-separated @words to the array member @name, which is created if necessary. */
+void json_add_words(struct json_object *object, const char *name, const char *words);
+
 /** Add a member to @object. A NULL string or a false flag adds nothing. */
 void json_add_text(struct json_object *object, const char *name, const char *value);
 void json_add_number(struct json_object *object, const char *name, int64_t value);

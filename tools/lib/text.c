@@ -8,16 +8,47 @@
 
 #include "text.h"
 
+/* Returns the number of bytes at the start of @text that can be printed as they are. */
+static size_t safe_length(const char *text, bool utf8)
+{
+	size_t length = 0;
+
+	for (;;) {
+		while (text[length] >= ' ' && text[length] <= '~')
+			length++;
+		if (!utf8 || !text[length] || !utf8_printable(text + length))
+			return length;
+		length += utf8_printable(text + length);
+	}
+}
+
+/* Returns the end of the character at @text, which is replaced by one '?'. */
+static const char *skip_unsafe(const char *text)
+{
+	return text + (utf8_printable(text) ?: 1);
+}
+
 void print_safe(FILE *out, const char *text, bool utf8)
 {
 	while (*text) {
-		const size_t length = utf8_printable(text);
+		const size_t length = safe_length(text, utf8);
 
-		if (length == 1 || (length > 1 && utf8))
-			fwrite(text, 1, length, out);
-		else
-			fputc('?', out);
-		text += length ? length : 1;
+		fwrite(text, 1, length, out);
+		text += length;
+		if (!*text)
+			return;
+		fputc('?', out);
+		text = skip_unsafe(text);
+	}
+}
+
+void text_make_safe(char *text, bool utf8)
+{
+	while (*(text += safe_length(text, utf8))) {
+		const char *rest = skip_unsafe(text);
+
+		*text++ = '?';
+		memmove(text, rest, strlen(rest) + 1);
 	}
 }
 

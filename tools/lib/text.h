@@ -15,6 +15,9 @@
  */
 void print_safe(FILE *out, const char *text, bool utf8);
 
+/** text_make_safe - make the replacements of print_safe() in @text. */
+void text_make_safe(char *text, bool utf8);
+
 /** text_width - return the number of characters that print_safe() prints for @text. */
 size_t text_width(const char *text);
 

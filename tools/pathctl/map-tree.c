@@ -371,6 +371,7 @@ const struct table map_table = {
 	.empty = "no maps; log in to a target with `pathctl login TARGET`",
 	.failed = "queueing failing",
 	.degraded = "new degraded",
+	.other_members = "state alias paths_usable product",
 	.columns = {
 		{ "MAP", "name", format_map_name, COLUMN_WRAPPED },
 		{ "DEVICE", "device", NULL, COLUMN_REQUIRED },

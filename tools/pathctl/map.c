@@ -33,30 +33,42 @@ static enum status run_list(struct context *context, const struct arguments *arg
 }
 
 /*
- * Returns the reply of ListVolumes, or NULL. GetMap omits the mount points, because most of its
- * callers do not need them and the mount table can be long.
+ * Returns an object with each Volume under the name of its map. GetMap omits the mount points,
+ * because most of its callers do not need them and the mount table can be long.
  */
 static struct json_object *query_volumes(struct context *context, const char *map)
 {
 	cleanup(pathd_call_free) struct pathd_call call = { 0 };
 	struct json_object *parameters = json_object_new_object();
+	struct json_object *by_map = json_object_new_object();
 
 	json_add_text(parameters, "volume", map);
 	pathd_call_on(&call, &context->client, context->socket_path, "ListVolumes", parameters,
 		      (int)context->timeout_s * 1000);
-	return take(call.reply);
+	for (size_t i = 0; i < length_of(call.reply, "volumes"); i++) {
+		struct json_object *volume = element_of(call.reply, "volumes", i);
+
+		json_object_object_add(by_map, text_of(volume, "map"), json_object_get(volume));
+	}
+	return by_map;
 }
 
 static void print_map(struct context *context, struct json_object *reply,
 		      struct json_object *volumes)
 {
-	for (size_t i = 0; i < length_of(volumes, "volumes"); i++) {
-		struct json_object *volume = element_of(volumes, "volumes", i);
+	struct json_object *volume = member_of(volumes, text_of(member_of(reply, "map"), "name"));
 
-		if (strcmp(text_of(volume, "map"), text_of(member_of(reply, "map"), "name")) == 0)
-			json_object_object_add(reply, "volume", json_object_get(volume));
-	}
+	if (volume)
+		json_object_object_add(reply, "volume", json_object_get(volume));
 	map_print_tree(&context->screen, reply);
+}
+
+enum status map_list_names(struct context *context, struct json_object **reply)
+{
+	struct json_object *parameters = json_object_new_object();
+
+	json_add_words(parameters, "members", "name");
+	return call_method(context, "ListMaps", parameters, reply);
 }
 
 /* Prints every map in turn, for `map show` without a name. */
@@ -65,7 +77,7 @@ static enum status show_all(struct context *context)
 	cleanup(json_putp) struct json_object *document = json_object_new_object();
 	cleanup(json_putp) struct json_object *maps = NULL;
 	struct json_object *replies = json_object_new_array();
-	enum status status = call_method(context, "ListMaps", NULL, &maps);
+	enum status status = map_list_names(context, &maps);
 	cleanup(json_putp) struct json_object *volumes =
 		length_of(maps, "maps") > 0 && !context->json ? query_volumes(context, NULL) : NULL;
 

@@ -29,3 +29,6 @@ extern const struct table map_table;
 
 /** cell_usable_paths - format the usable and the expected paths of a Map or Volume, as in "1/2". */
 void cell_usable_paths(struct cell *cell);
+
+/** map_list_names - call ListMaps for only the names. */
+enum status map_list_names(struct context *context, struct json_object **reply);

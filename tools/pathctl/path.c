@@ -19,6 +19,7 @@ static const struct table path_table = {
 	.empty = "no paths",
 	.failed = PATH_STATES_FAILED,
 	.degraded = PATH_STATES_DEGRADED,
+	.other_members = "state reason in_use target",
 	.columns = {
 		{ "PATH", "name", NULL, COLUMN_REQUIRED },
 		{ "DEVICE", "device", NULL, COLUMN_REQUIRED },

@@ -138,7 +138,7 @@ static enum status set_all(struct context *context, const struct request *reques
 {
 	cleanup(json_putp) struct json_object *document = json_object_new_object();
 	cleanup(json_putp) struct json_object *maps = NULL;
-	enum status status = call_method(context, "ListMaps", NULL, &maps);
+	enum status status = map_list_names(context, &maps);
 
 	if (status != STATUS_DONE)
 		return status;

@@ -65,6 +65,7 @@ static const struct table session_table = {
 	.empty = "no sessions; log in with `pathctl login TARGET`",
 	.failed = "reconnecting failed",
 	.degraded = "connecting probing",
+	.other_members = "state transport portal from adapter persistent retry_in_ms",
 	.columns = {
 		{ "SESSION", "id", cell_number, COLUMN_REQUIRED },
 		{ "TARGET", "target", NULL, COLUMN_WRAPPED },

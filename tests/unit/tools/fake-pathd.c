@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
+#include <json-c/json.h>
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -27,6 +28,52 @@ struct fake_pathd {
 	int unanswered_fd;           /* connection left open without a reply, or -1 */
 };
 
+/* Whether the list @members of a request selects the member @name, or a part of it. */
+static bool is_requested(struct json_object *members, const char *name)
+{
+	for (size_t i = 0; i < json_object_array_length(members); i++) {
+		const char *member = json_object_get_string(json_object_array_get_idx(members, i));
+
+		if (strcspn(member, ".") == strlen(name) &&
+		    strncmp(member, name, strlen(name)) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void keep_requested(struct json_object *list, struct json_object *members)
+{
+	for (size_t i = 0; list && i < json_object_array_length(list); i++) {
+		struct json_object *object = json_object_array_get_idx(list, i);
+
+		json_object_object_foreach(object, name, value) {
+			(void)value;
+			if (!is_requested(members, name))
+				json_object_object_del(object, name);
+		}
+	}
+}
+
+/* Like pathd, omit the members that a call did not ask for, so that the tests check those lists. */
+static void send_requested(int fd, const char *call, const char *reply)
+{
+	struct json_object *request = json_tokener_parse(call);
+	struct json_object *members = NULL, *message = NULL;
+
+	json_pointer_get(request, "/parameters/members", &members);
+	if (members && (message = json_tokener_parse(reply))) {
+		struct json_object *parameters = json_object_object_get(message, "parameters");
+
+		keep_requested(json_object_object_get(parameters, "maps"), members);
+		keep_requested(json_object_object_get(parameters, "paths"), members);
+		keep_requested(json_object_object_get(parameters, "sessions"), members);
+		reply = json_object_to_json_string(message);
+	}
+	send(fd, reply, strlen(reply) + 1, MSG_NOSIGNAL);
+	json_object_put(message);
+	json_object_put(request);
+}
+
 static void reply(struct fake_pathd *daemon, int fd, const char *call)
 {
 	const struct fake_reply *row = daemon->replies;
@@ -41,8 +88,8 @@ static void reply(struct fake_pathd *daemon, int fd, const char *call)
 		return;
 	}
 	/* If no entry matches, the caller closes the connection, as an exiting daemon would. */
-	if (row->call && send(fd, row->reply, strlen(row->reply) + 1, MSG_NOSIGNAL) < 0)
-		return;
+	if (row->call)
+		send_requested(fd, call, row->reply);
 }
 
 static void *serve(void *owner)

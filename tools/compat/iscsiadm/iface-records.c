@@ -97,7 +97,8 @@ static bool has_sessions(const struct adm *adm)
 
 	return record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) == 0 &&
 	       adm_nodes_select(adm, &nodes) == ADM_DONE && nodes.count > 0 &&
-	       adm_sessions_read(&sessions, &fault) == 0 && adm_nodes_are_used(&sessions, &nodes);
+	       adm_sessions_read(NULL, &sessions, &fault) == 0 &&
+	       adm_nodes_are_used(&sessions, &nodes);
 }
 
 static enum adm_status create_iface(const struct adm *adm, const char *name)

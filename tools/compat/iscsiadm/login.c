@@ -312,7 +312,7 @@ static bool is_logged_in(const struct attempt *attempt)
 	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
 	struct fault fault = { 0 };
 
-	return adm_sessions_read(&sessions, &fault) == 0 &&
+	return adm_sessions_read(record_get(attempt->node, "node.name"), &sessions, &fault) == 0 &&
 	       count_sessions(&sessions, attempt, true) >= attempt->wanted;
 }
 
@@ -440,7 +440,8 @@ static void repeat_failed_logins(const struct adm *adm, const struct record *wor
 	size_t count = 0;
 
 	if (!adm_failed_logins_exist(working) ||
-	    record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) < 0)
+	    record_list_read_nodes(adm->directory, record_get(working, "node.name"), &nodes,
+				   &fault) < 0)
 		return;
 	attempts = calloc(ADM_CALLS_MAX, sizeof(*attempts));
 	for (size_t i = 0; attempts && i < nodes.count && count < ADM_CALLS_MAX; i++) {
@@ -461,6 +462,17 @@ static void repeat_failed_logins(const struct adm *adm, const struct record *wor
 	}
 }
 
+/* Returns the target of all @nodes, or NULL if they have several. */
+static const char *common_target(struct record *const *nodes, size_t count)
+{
+	const char *target = count > 0 ? record_get(nodes[0], "node.name") : NULL;
+
+	for (size_t i = 1; i < count; i++)
+		if (strcmp(record_get(nodes[i], "node.name"), target) != 0)
+			return NULL;
+	return target;
+}
+
 enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, size_t count)
 {
 	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
@@ -470,7 +482,7 @@ enum adm_status adm_login(const struct adm *adm, struct record *const *nodes, si
 
 	if (first != ADM_DONE || !attempts)
 		return attempts ? first : ADM_NO_MEMORY;
-	if (adm_sessions_read(&sessions, &fault) < 0)
+	if (adm_sessions_read(common_target(nodes, count), &sessions, &fault) < 0)
 		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	prctl(PR_SET_DUMPABLE, 0); /* the JSON library leaves copies of secrets in memory */
 	for (size_t i = 0, next = 0; i < count; i++) {

@@ -104,7 +104,7 @@ bool adm_node_is_persistent(const struct adm *adm, const struct adm_node_spec *s
 {
 	cleanup(record_list_free) struct record_list list = { 0 };
 
-	if (record_list_read(adm->directory, RECORD_NODE, &list, NULL) < 0)
+	if (record_list_read_nodes(adm->directory, spec->target, &list, NULL) < 0)
 		return false;
 	for (size_t i = 0; i < list.count; i++)
 		if (node_matches(list.records[i], spec) &&
@@ -121,7 +121,7 @@ static int known_tag(const struct adm *adm, const struct adm_node_spec *spec)
 	const struct record *known;
 
 	if (spec->portal->tag >= 0 ||
-	    record_list_read(adm->directory, RECORD_NODE, &list, NULL) < 0)
+	    record_list_read_nodes(adm->directory, spec->target, &list, NULL) < 0)
 		return spec->portal->tag;
 	known = find_node(&list, spec, true);
 	return known ? atoi(record_get(known, "node.tpgt")) : -1;
@@ -177,7 +177,7 @@ static int replace_untagged(const struct adm *adm, const struct adm_node_spec *s
 	cleanup(record_list_free) struct record_list list = { 0 };
 	const struct record *before;
 
-	if (record_list_read(adm->directory, RECORD_NODE, &list, fault) < 0)
+	if (record_list_read_nodes(adm->directory, spec->target, &list, fault) < 0)
 		return fault->code;
 	before = find_node(&list, spec, false);
 	return before && record_supersede(record, before) < 0
@@ -267,7 +267,7 @@ enum adm_status adm_nodes_delete(const struct adm *adm, const struct record_list
 	enum adm_status first = ADM_DONE;
 	struct fault fault = { 0 };
 
-	if (adm_sessions_read(&sessions, &fault) < 0)
+	if (adm_sessions_read(adm->options->target, &sessions, &fault) < 0)
 		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	for (size_t i = 0; i < nodes->count; i++) {
 		const enum adm_status status = delete_one(adm, &sessions, nodes->records[i]);
@@ -285,7 +285,7 @@ void adm_nodes_delete_unused(const struct adm *adm, const struct record_list *no
 	cleanup(adm_sessions_free) struct adm_sessions sessions = { 0 };
 	struct fault fault = { 0 };
 
-	if (adm_sessions_read(&sessions, &fault) < 0)
+	if (adm_sessions_read(NULL, &sessions, &fault) < 0)
 		return;
 	for (size_t i = 0; i < nodes->count; i++)
 		if (!is_used(&sessions, nodes->records[i]))

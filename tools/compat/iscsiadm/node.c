@@ -244,7 +244,7 @@ enum adm_status adm_node(struct adm *adm)
 	}
 	if (changes & ADM_NEW)
 		return create_node(adm);
-	if (record_list_read(adm->directory, RECORD_NODE, &nodes, &fault) < 0)
+	if (record_list_read_nodes(adm->directory, adm->options->target, &nodes, &fault) < 0)
 		return adm_error(adm, ADM_NO_RECORD, "%s", fault.text);
 	status = adm_nodes_select(adm, &nodes);
 	return status == ADM_DONE ? run_on_records(adm, &nodes) : status;

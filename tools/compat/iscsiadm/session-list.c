@@ -44,12 +44,34 @@ static void add_item(struct adm_sessions *sessions, struct json_object *json, bo
 		sessions->retries[sessions->retry_count++] = item;
 }
 
-static int read_sessions(struct adm_sessions *out, bool with_new, struct fault *fault)
+/* The members of a Session that selecting and listing read. */
+#define BRIEF_MEMBERS                                                                           \
+	"id sid target reported_name portal tag transport adapter state nexus logins failures " \
+	"persistent from initiator initiator_override"
+
+struct request {
+	const char *target; /* NULL: all */
+	bool with_new;
+	bool with_details;
+	bool with_stats;
+	bool with_options;
+};
+
+static int read_sessions(struct request request, struct adm_sessions *out, struct fault *fault)
 {
 	cleanup(pathd_call_free) struct pathd_call call = { 0 };
+	struct json_object *parameters = json_object_new_object();
 
 	*out = (struct adm_sessions){ 0 };
-	adm_call_begin(&call, "ListSessions", NULL);
+	json_add_text(parameters, "target", request.target);
+	json_add_words(parameters, "members", BRIEF_MEMBERS);
+	if (request.with_details)
+		json_add_words(parameters, "members", "device address local chap_user agreed");
+	if (request.with_stats)
+		json_add_words(parameters, "members", "stats");
+	if (request.with_options)
+		json_add_words(parameters, "members", "device options.option options.value");
+	adm_call_begin(&call, "ListSessions", parameters);
 	adm_call_end(&call, ADM_QUERY_TIMEOUT_MS);
 	if (adm_daemon_is_unavailable(&call.fault)) { /* kernel sessions survive the daemon */
 		out->unavailable = call.fault;
@@ -58,7 +80,7 @@ static int read_sessions(struct adm_sessions *out, bool with_new, struct fault *
 		*fault = call.fault;
 		return fault->code;
 	} else {
-		adm_sysfs_add_iscsid_sessions(member_of(call.reply, "sessions"));
+		adm_sysfs_add_iscsid_sessions(member_of(call.reply, "sessions"), request.target);
 	}
 	out->reply = json_object_get(call.reply);
 	out->items = calloc(length_of(call.reply, "sessions") + 1, sizeof(*out->items));
@@ -66,13 +88,13 @@ static int read_sessions(struct adm_sessions *out, bool with_new, struct fault *
 	if (!out->items || !out->retries)
 		return fault_set(fault, -ENOMEM, "cannot list the sessions: out of memory");
 	for (size_t i = 0; i < length_of(call.reply, "sessions"); i++)
-		add_item(out, element_of(call.reply, "sessions", i), with_new);
+		add_item(out, element_of(call.reply, "sessions", i), request.with_new);
 	return 0;
 }
 
-int adm_sessions_read(struct adm_sessions *out, struct fault *fault)
+int adm_sessions_read(const char *target, struct adm_sessions *out, struct fault *fault)
 {
-	return read_sessions(out, false, fault);
+	return read_sessions((struct request){ .target = target }, out, fault);
 }
 
 int adm_sessions_read_for_logout(const struct adm *adm, struct adm_sessions *out,
@@ -80,7 +102,8 @@ int adm_sessions_read_for_logout(const struct adm *adm, struct adm_sessions *out
 {
 	const bool is_engine = adm_is_enabled(adm, "pathd.engine_logins");
 
-	if (read_sessions(out, is_engine, fault) < 0)
+	if (read_sessions((struct request){ .target = adm->options->target, .with_new = is_engine },
+			  out, fault) < 0)
 		return fault->code;
 	if (is_engine && out->count == 0 && out->unavailable.code < 0) {
 		*fault = out->unavailable;
@@ -140,6 +163,12 @@ enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessio
 {
 	const struct adm_options *options = adm->options;
 	struct selection selection = { .target = options->target, .sid = -1 };
+	const struct request request = {
+		.target = options->target,
+		.with_details = options->print > 0,
+		.with_stats = options->stats,
+		.with_options = options->rescan,
+	};
 	struct adm_portal portal;
 	struct fault fault = { 0 };
 	struct adm_binding binding;
@@ -147,7 +176,7 @@ enum adm_status adm_sessions_select(struct adm *adm, struct adm_sessions *sessio
 	bool any = false;
 
 	if (options->logout ? adm_sessions_read_for_logout(adm, sessions, &fault) < 0
-			    : adm_sessions_read(sessions, &fault) < 0)
+			    : read_sessions(request, sessions, &fault) < 0)
 		return adm_error(adm, adm_status_of(&fault), "%s", fault.text);
 	if (options->session) {
 		selection.sid = read_sid(options->session);

@@ -137,7 +137,8 @@ enum adm_status adm_sessions_log_out(const struct adm *adm, const struct adm_ses
 		if (sessions->retries[i].selected)
 			adm_session_stop_retry(&sessions->retries[i]);
 	status = log_out(adm, sessions);
-	if (sessions->retry_count == 0 || adm_sessions_read(&left, &fault) < 0)
+	if (sessions->retry_count == 0 ||
+	    adm_sessions_read(adm->options->target, &left, &fault) < 0)
 		return status;
 	for (size_t i = 0; i < left.retry_count; i++)
 		if (adm_sessions_find(sessions, left.retries[i].target, NULL, NULL) &&

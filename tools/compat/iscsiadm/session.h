@@ -32,10 +32,11 @@ struct adm_sessions {
 
 /**
  * adm_sessions_read - list the sessions that are logged in or are recovering from a failure.
+ * @target: the sessions of other targets may be omitted; or NULL
  *
  * Returns 0, or a negative errno in @fault.
  */
-int adm_sessions_read(struct adm_sessions *out, struct fault *fault);
+int adm_sessions_read(const char *target, struct adm_sessions *out, struct fault *fault);
 
 /**
  * adm_sessions_read_for_logout - list the sessions that a logout must end. Returns 0, or a negative

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/cleanup.h"
 
 #include "host/iscsi-sessions.h"
 #include "lib/json.h"
@@ -99,18 +100,6 @@ static struct json_object *read_session(uint32_t sid)
 	return session;
 }
 
-static bool is_adopted(struct json_object *list, int64_t sid)
-{
-	for (size_t i = 0; i < json_object_array_length(list); i++) {
-		struct json_object *session = json_object_array_get_idx(list, i);
-
-		if (has(session, "sid") && number_of(session, "sid") == sid &&
-		    strcmp(text_of(session, "transport"), "iscsi") == 0)
-			return true;
-	}
-	return false;
-}
-
 struct json_object *adm_sysfs_sessions(void)
 {
 	struct json_object *reply = json_object_new_object();
@@ -126,14 +115,26 @@ struct json_object *adm_sysfs_sessions(void)
 	return reply;
 }
 
-void adm_sysfs_add_iscsid_sessions(struct json_object *list)
+void adm_sysfs_add_iscsid_sessions(struct json_object *list, const char *target)
 {
+	cleanup(json_putp) struct json_object *adopted = json_object_new_object();
+
 	if (!json_object_is_type(list, json_type_array))
 		return;
+	for (size_t i = 0; i < json_object_array_length(list); i++) {
+		struct json_object *session = json_object_array_get_idx(list, i);
+
+		json_add_flag(adopted, text_of(session, "sid"),
+			      strcmp(text_of(session, "transport"), "iscsi") == 0);
+	}
 	kernel_sessions_each(sid, adm_root()) {
 		struct json_object *session;
+		char number[16];
 
-		if (kernel_session_creator(adm_root(), sid) == -1 || is_adopted(list, sid))
+		snprintf(number, sizeof(number), "%u", sid);
+		if (has(adopted, number) || kernel_session_creator(adm_root(), sid) == -1 ||
+		    (target && strcasecmp(kernel_session_read(adm_root(), sid, "targetname").text,
+					  target) != 0))
 			continue;
 		session = read_session(sid);
 		if (!session)

@@ -19,4 +19,4 @@ struct json_object *adm_sysfs_sessions(void);
  *
  * pathd itself lists such a session only if it has disks. The new entries have the flag "of_iscsid".
  */
-void adm_sysfs_add_iscsid_sessions(struct json_object *list);
+void adm_sysfs_add_iscsid_sessions(struct json_object *list, const char *target);

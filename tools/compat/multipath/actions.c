@@ -221,7 +221,8 @@ static int await_path(const char *socket, const char *disk,
 		const struct multipath_path *path;
 
 		multipath_view_free(view);
-		if (multipath_view_read(socket, view, fault) < 0)
+		if (multipath_view_read(socket, &(struct multipath_query){ .name = disk }, view,
+					fault) < 0)
 			return fault->code;
 		path = multipath_find_path(view, disk);
 		if (path && ready(path))
@@ -319,7 +320,8 @@ int action_add_map(const char *socket, const struct multipath_view *view, const 
 	if (multipath_find_path(view, name) || multipath_disk_exists(view, disk))
 		return action_add_path(socket, view, name, force, fault);
 	if (action_rescan(socket, view, fault) < 0 ||
-	    multipath_view_read(socket, &after, fault) < 0)
+	    multipath_view_read(socket, &(struct multipath_query){ .name = name }, &after, fault) <
+		    0)
 		return fault->code;
 	return multipath_find_map(&after, name)
 		       ? 0

@@ -23,8 +23,7 @@
 
 static int show_daemon(const struct command_call *call, struct fault *fault)
 {
-	fprintf(call->out, "pid %d %s\n", getpid(),
-		call->view->path_count > 0 ? "running" : "idle");
+	fprintf(call->out, "pid %d running\n", getpid());
 	return 0;
 }
 
@@ -121,6 +120,16 @@ static bool is_raw(const struct command_call *call)
 	return strstr(call->command->pattern, " raw ") != NULL;
 }
 
+static enum multipath_needs needs_of_maps(const struct command_call *call)
+{
+	return format_needs(format_of(call), multipath_map_wildcards);
+}
+
+static enum multipath_needs needs_of_paths(const struct command_call *call)
+{
+	return MAX_OF(format_needs(format_of(call), multipath_path_wildcards), NEEDS_PATH_STATES);
+}
+
 static int show_maps(const struct command_call *call, struct fault *fault)
 {
 	format_maps(call->out, format_of(call), is_raw(call), call->view);
@@ -181,28 +190,31 @@ static int show_json(const struct command_call *call, struct fault *fault)
 }
 
 const struct command command_show_table[] = {
-	{ "show daemon", .run = show_daemon },
+	{ "show daemon", .run = show_daemon, .needs = NEEDS_DAEMON },
 	{ "show status", .run = show_status },
 	{ "show config", .run = show_config },
 	{ "show config local", .run = show_config },
 	{ "show blacklist", .run = show_blacklist },
 	{ "show devices", .run = show_devices },
-	{ "show wildcards", .run = show_wildcards },
-	{ "show maps", .run = show_maps, .format = "%n %d %w" },
-	{ "show maps status", .run = show_maps, .format = "%n %F %Q %N %t %r" },
-	{ "show maps stats", .run = show_maps, .format = "%n %0 %1 %2 %3 %4" },
-	{ "show maps format *", .run = show_maps },
-	{ "show maps raw format *", .run = show_maps },
+	{ "show wildcards", .run = show_wildcards, .needs = NEEDS_DAEMON },
+	{ "show maps", .run = show_maps, .needs_for = needs_of_maps, .format = "%n %d %w" },
+	{ "show maps status", .run = show_maps, .needs_for = needs_of_maps,
+	  .format = "%n %F %Q %N %t %r" },
+	{ "show maps stats", .run = show_maps, .needs_for = needs_of_maps,
+	  .format = "%n %0 %1 %2 %3 %4" },
+	{ "show maps format *", .run = show_maps, .needs_for = needs_of_maps },
+	{ "show maps raw format *", .run = show_maps, .needs_for = needs_of_maps },
 	{ "show maps topology", .run = show_topology },
 	{ "show maps json", .run = show_json },
 	{ "show topology", .run = show_topology },
-	{ "show map * format *", .run = show_map },
-	{ "show map * raw format *", .run = show_map },
+	{ "show map * format *", .run = show_map, .needs_for = needs_of_maps },
+	{ "show map * raw format *", .run = show_map, .needs_for = needs_of_maps },
 	{ "show map * topology", .run = show_topology },
 	{ "show map * json", .run = show_json },
-	{ "show paths", .run = show_paths, .format = "%i %d %D %p %t %T %o %C" },
-	{ "show paths format *", .run = show_paths },
-	{ "show paths raw format *", .run = show_paths },
-	{ "show path *", .run = show_path, .format = "%o" },
+	{ "show paths", .run = show_paths, .needs_for = needs_of_paths,
+	  .format = "%i %d %D %p %t %T %o %C" },
+	{ "show paths format *", .run = show_paths, .needs_for = needs_of_paths },
+	{ "show paths raw format *", .run = show_paths, .needs_for = needs_of_paths },
+	{ "show path *", .run = show_path, .needs = NEEDS_PATH_STATES, .format = "%o" },
 	{ 0 },
 };

@@ -125,8 +125,22 @@ static void write_help(FILE *out, bool requested)
 			fprintf(out, "  %s\n", row->pattern);
 }
 
+static struct multipath_query query_of(const struct command_call *call, bool privileged)
+{
+	const struct command *command = call->command;
+	const bool names_object = strstr(command->pattern, " map *") ||
+				  strstr(command->pattern, " path *");
+
+	return (struct multipath_query){
+		.name = names_object ? call->arguments[0] : NULL,
+		.needs = command->needs_for ? command->needs_for(call) : command->needs,
+		.ignores_links = !privileged,
+	};
+}
+
 static void run(const struct words *words, bool privileged, struct command_call *call)
 {
+	struct multipath_query query;
 	struct multipath_view view;
 	struct fault fault = { 0 };
 	int result;
@@ -140,8 +154,8 @@ static void run(const struct words *words, bool privileged, struct command_call 
 		fputs(COMMAND_DENIED, call->out);
 		return;
 	}
-	result = multipath_view_read(call->socket, &view, &fault);
-	view.ignores_links = !privileged;
+	query = query_of(call, privileged);
+	result = multipath_view_read(call->socket, &query, &view, &fault);
 	call->view = &view;
 	if (result == 0)
 		result = call->command->run(call, &fault);

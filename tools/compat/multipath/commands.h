@@ -10,7 +10,7 @@
 
 #include "base/fault.h"
 
-struct multipath_view;
+#include "view.h"
 
 /** A parsed command and the context in which it runs. */
 struct command_call {
@@ -29,6 +29,9 @@ struct command {
 	 */
 	int (*run)(const struct command_call *call, struct fault *fault);
 	const char *format; /* output format; if NULL, a listing uses the last argument */
+	enum multipath_needs needs;
+	/** Optional: replaces ->needs for a command whose needs depend on its arguments. */
+	enum multipath_needs (*needs_for)(const struct command_call *call);
 };
 
 extern const struct command command_show_table[];

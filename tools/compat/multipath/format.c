@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "format.h"
 
+#include <stdlib.h>
 #include <string.h>
+
+#include "base/array.h"
+#include "base/cleanup.h"
 
 #include "view.h"
 
@@ -16,43 +20,63 @@ static const struct multipath_wildcard *find(const struct multipath_wildcard *ta
 	return NULL;
 }
 
-/* Expands @format once. A NULL @item prints the headings, and a NULL @width disables padding. */
-static void write_line(FILE *out, const char *format, const struct multipath_wildcard *table,
-		       const struct multipath_item *item, const unsigned short *width)
+/* Returns the next known wildcard in *@format and advances past it, or returns NULL. */
+static const struct multipath_wildcard *next_wildcard(const char **format,
+						      const struct multipath_wildcard *table)
+{
+	const struct multipath_wildcard *wildcard = NULL;
+
+	while (!wildcard && (*format = strchr(*format, '%')) && (*format)[1]) {
+		wildcard = find(table, (*format)[1]);
+		*format += 2;
+	}
+	return wildcard;
+}
+
+enum multipath_needs format_needs(const char *format, const struct multipath_wildcard *table)
+{
+	enum multipath_needs needs = NEEDS_MAP_NAMES;
+
+	for (const struct multipath_wildcard *wildcard; (wildcard = next_wildcard(&format, table));)
+		needs = MAX_OF(needs, wildcard->needs);
+	return needs;
+}
+
+/*
+ * Appends the fields of @item to @fields, each with its NUL, and widens their columns. A NULL @item
+ * stands for the headings. A field may need a read from sysfs, so it is computed only once.
+ */
+static void collect(FILE *fields, const char *format, const struct multipath_wildcard *table,
+		    const struct multipath_item *item, widths width)
+{
+	for (const struct multipath_wildcard *wildcard;
+	     (wildcard = next_wildcard(&format, table));) {
+		unsigned short *column = &width[(unsigned char)wildcard->letter];
+		char field[MULTIPATH_FIELD_SIZE];
+		const char *text = item ? field : wildcard->heading;
+
+		if (item)
+			multipath_field(wildcard, item, field);
+		fwrite(text, 1, strlen(text) + 1, fields);
+		*column = MAX_OF(*column, (unsigned short)strlen(text));
+	}
+}
+
+/* Expands @format once, with the next of the collected @fields. Returns the remaining ones. */
+static const char *expand(FILE *out, const char *format, const struct multipath_wildcard *table,
+			  const char *fields, const widths width)
 {
 	const char *sign;
 
 	for (; (sign = strchr(format, '%')); format = sign + (sign[1] ? 2 : 1)) {
-		const struct multipath_wildcard *wildcard = find(table, sign[1]);
-		char field[MULTIPATH_FIELD_SIZE];
-
 		fwrite(format, 1, (size_t)(sign - format), out);
-		if (!wildcard)
+		if (!find(table, sign[1]))
 			continue;
-		if (item)
-			multipath_field(wildcard, item, field);
-		fprintf(out, "%-*s", width ? width[(unsigned char)wildcard->letter] : 0,
-			item ? field : wildcard->heading);
+		fprintf(out, "%-*s", width[(unsigned char)sign[1]], fields);
+		fields += strlen(fields) + 1;
 	}
 	fputs(format, out);
-}
-
-static void measure(const char *format, const struct multipath_wildcard *table,
-		    const struct multipath_item *item, unsigned short *width)
-{
-	for (; (format = strchr(format, '%')) && format[1]; format += 2) {
-		const struct multipath_wildcard *wildcard = find(table, format[1]);
-		char field[MULTIPATH_FIELD_SIZE];
-		size_t length;
-
-		if (!wildcard)
-			continue;
-		if (item)
-			multipath_field(wildcard, item, field);
-		length = strlen(item ? field : wildcard->heading);
-		if (length > width[(unsigned char)wildcard->letter])
-			width[(unsigned char)wildcard->letter] = (unsigned short)length;
-	}
+	return fields;
 }
 
 static struct multipath_item item_at(const struct multipath_view *view, bool paths, size_t index)
@@ -67,22 +91,27 @@ static void write_lines(FILE *out, const char *format, bool raw, const struct mu
 	const struct multipath_wildcard *table = paths ? multipath_path_wildcards
 						       : multipath_map_wildcards;
 	const size_t count = paths ? view->path_count : view->map_count;
+	const bool has_headings = count > 0 && !raw;
+	cleanup(freep) char *fields = NULL;
 	widths width = { 0 };
+	const char *next;
+	size_t size;
+	FILE *collected = open_memstream(&fields, &size);
 
-	if (count > 0 && !raw) {
-		measure(format, table, NULL, width);
-		for (size_t i = 0; i < count; i++) {
-			const struct multipath_item item = item_at(view, paths, i);
-
-			measure(format, table, &item, width);
-		}
-		write_line(out, format, table, NULL, width);
-		fputc('\n', out);
-	}
+	if (!collected)
+		return;
+	if (has_headings)
+		collect(collected, format, table, NULL, width);
 	for (size_t i = 0; i < count; i++) {
 		const struct multipath_item item = item_at(view, paths, i);
 
-		write_line(out, format, table, &item, width);
+		collect(collected, format, table, &item, width);
+	}
+	if (fclose(collected) != 0)
+		return;
+	next = fields;
+	for (size_t i = 0; i < count + has_headings; i++) {
+		next = expand(out, format, table, next, raw ? (widths){ 0 } : width);
 		fputc('\n', out);
 	}
 }
@@ -100,7 +129,15 @@ void format_paths(FILE *out, const char *format, bool raw, const struct multipat
 void format_item(FILE *out, const char *format, const struct multipath_wildcard *table,
 		 const struct multipath_item *item)
 {
-	write_line(out, format, table, item, NULL);
+	cleanup(freep) char *fields = NULL;
+	size_t size;
+	FILE *collected = open_memstream(&fields, &size);
+
+	if (!collected)
+		return;
+	collect(collected, format, table, item, (widths){ 0 });
+	if (fclose(collected) == 0)
+		expand(out, format, table, fields, (widths){ 0 });
 }
 
 static void list(FILE *out, const char *title, const struct multipath_wildcard *table)

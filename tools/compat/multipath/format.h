@@ -19,6 +19,9 @@ struct multipath_view;
 void format_maps(FILE *out, const char *format, bool raw, const struct multipath_view *view);
 void format_paths(FILE *out, const char *format, bool raw, const struct multipath_view *view);
 
+/** format_needs - return the part of a view that the wildcards in @format read. */
+enum multipath_needs format_needs(const char *format, const struct multipath_wildcard *table);
+
 /** format_item - expand @format for one item, without padding, heading or added newline. */
 void format_item(FILE *out, const char *format, const struct multipath_wildcard *table,
 		 const struct multipath_item *item);

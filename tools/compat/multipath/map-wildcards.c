@@ -147,14 +147,14 @@ static void write_nothing(const struct multipath_item *item, char *field)
 }
 
 const struct multipath_wildcard multipath_map_wildcards[] = {
-	{ 'n', "name", .member = "name" },
-	{ 'w', "uuid", .member = "wwid" },
-	{ 'd', "sysfs", .write = write_device },
+	{ 'n', "name", .member = "name", .needs = NEEDS_MAP_NAMES },
+	{ 'w', "uuid", .member = "wwid", .needs = NEEDS_MAP_NAMES },
+	{ 'd', "sysfs", .write = write_device, .needs = NEEDS_MAP_NAMES },
 	{ 'F', "failback", .member = "failback" },
 	{ 'Q', "queueing", .write = write_queueing },
 	{ 'N', "paths", .member = "paths_usable" },
 	{ 'r', "write_prot", .write = write_protection },
-	{ 't', "dm-st", .write = write_state },
+	{ 't', "dm-st", .write = write_state, .needs = NEEDS_MAP_NAMES },
 	{ 'S', "size", .write = write_size },
 	{ 'f', "features", .write = write_features },
 	{ 'x', "failures", .write = write_zero },

@@ -13,6 +13,7 @@
 #include "lib/client.h"
 #include "conf-changes.h"
 #include "config.h"
+#include "kernel-maps.h"
 #include "lib/json.h"
 #include "topology.h"
 #include "view.h"
@@ -224,19 +225,21 @@ struct mode {
 	bool standalone; /* does not contact the daemon */
 	bool kernel;     /* also sees the kernel's other maps, and works without the daemon */
 	bool device;     /* requires a device argument */
+	bool all;        /* ignores a device argument */
+	enum multipath_needs needs;
 };
 
 static const struct mode modes[] = {
 	{ 'l', .run = list, .kernel = true },
-	{ 'f', .run = flush, .device = true },
-	{ 'F', .run = flush_all },
+	{ 'f', .run = flush, .device = true, .needs = NEEDS_MAP_NAMES },
+	{ 'F', .run = flush_all, .all = true, .needs = NEEDS_MAP_NAMES },
 	{ 'C', .run = has_usable_path, .device = true, .kernel = true },
 	{ 'c', .run = is_path, .device = true, .kernel = true },
 	{ 'a', .run = add_wwid, .device = true, .kernel = true },
 	{ 'w', .run = remove_wwid, .device = true, .kernel = true },
-	{ 'W', .run = reset_wwids },
-	{ 't', .run = print_config },
-	{ 'T', .run = print_config },
+	{ 'W', .run = reset_wwids, .all = true, .needs = NEEDS_MAP_NAMES },
+	{ 't', .run = print_config, .all = true },
+	{ 'T', .run = print_config, .all = true },
 	{ 'u', .run = udev_path, .standalone = true },
 	{ 'U', .run = udev_map, .standalone = true },
 	{ 0, .run = create_maps }, /* the default */
@@ -331,10 +334,15 @@ int multipath_main(int argc, char **argv, FILE *out, FILE *errors)
 		help(letter == 'h' ? out : errors);
 		return letter != 'h';
 	}
-	if (mode->kernel)
-		result = multipath_view_read_with_kernel(run.socket, &view, &fault);
-	else if (!mode->standalone)
-		result = multipath_view_read(run.socket, &view, &fault);
+	if (!mode->standalone)
+		result = multipath_view_read(run.socket,
+					     &(struct multipath_query){
+						     .name = mode->all ? NULL : run.device,
+						     .needs = mode->needs,
+						     .add_kernel_maps =
+							     mode->kernel ? kernel_maps_add : NULL,
+					     },
+					     &view, &fault);
 	run.view = &view;
 	if (result == 0)
 		result = mode->run(&run, &fault);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include "serve.h"
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -34,6 +35,13 @@
 #define UNPRIVILEGED_COMMAND_MAX 512 /* as in multipathd; a format multiplies the size of a reply */
 #define SEND_TIMEOUT_S 60            /* for clients that do not read their reply */
 #define SOCKETS_MAX 4
+
+/*
+ * This program is also the client, which storage drivers run for every volume. Linking libsystemd
+ * and its dependencies would double the client's cost.
+ */
+#define SYSTEMD_LIBRARY "libsystemd.so.0"
+#define SYSTEMD_FUNCTION(library, name) ((typeof(name) *)dlsym(library, #name))
 
 static atomic_int connections;
 static atomic_int unprivileged_connections;
@@ -136,10 +144,9 @@ static int hold_lock(struct fault *fault)
 	return 0;
 }
 
-static int open_sockets(struct pollfd *sockets, struct fault *fault)
+static int open_sockets(struct pollfd *sockets, int given, struct fault *fault)
 {
 	const char *const test_socket = wire_test_socket();
-	const int given = sd_listen_fds(1);
 	int count = 0;
 
 	if (test_socket) {
@@ -161,20 +168,23 @@ static int open_sockets(struct pollfd *sockets, struct fault *fault)
 int serve(struct fault *fault)
 {
 	struct pollfd polled[SOCKETS_MAX + 1];
+	void *systemd = dlopen(SYSTEMD_LIBRARY, RTLD_NOW);
 	sigset_t stop_signals;
 	int count;
 
+	if (!systemd)
+		return fault_set(fault, -ELIBACC, "%s", dlerror());
 	sigemptyset(&stop_signals);
 	sigaddset(&stop_signals, SIGTERM);
 	sigaddset(&stop_signals, SIGINT);
 	pthread_sigmask(SIG_BLOCK, &stop_signals, NULL);
 	polled[0].fd = signalfd(-1, &stop_signals, SFD_CLOEXEC);
-	count = open_sockets(polled + 1, fault);
+	count = open_sockets(polled + 1, SYSTEMD_FUNCTION(systemd, sd_listen_fds)(1), fault);
 	if (count < 0)
 		return count;
 	for (int i = 0; i <= count; i++)
 		polled[i].events = POLLIN;
-	sd_notify(0, "READY=1");
+	SYSTEMD_FUNCTION(systemd, sd_notify)(0, "READY=1");
 	for (;;) {
 		const bool full = atomic_load(&connections) >= CONNECTIONS_MAX;
 

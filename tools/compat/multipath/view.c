@@ -2,6 +2,7 @@
 #include "view.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <json-c/json.h>
 #include <limits.h>
 #include <stdio.h>
@@ -12,38 +13,12 @@
 #include "base/array.h"
 #include "base/cleanup.h"
 
-#include "kernel-maps.h"
 #include "lib/client.h"
 #include "lib/json.h"
 
 #define TIMEOUT_MS 10000 /* our own limit; the daemon replies immediately, even if storage hangs */
 
 /* ---- linking paths to their maps and sessions ---- */
-
-static struct json_object *find_session(struct json_object *sessions, int64_t id)
-{
-	for (size_t i = 0; i < length_of(sessions, "sessions"); i++) {
-		struct json_object *session = element_of(sessions, "sessions", i);
-
-		if (number_of(session, "id") == id)
-			return session;
-	}
-	return NULL;
-}
-
-/* Paths are sorted by map, so try @last, the previous path's map, first. */
-static struct multipath_map *map_of(struct multipath_view *view, const char *name,
-				    struct multipath_map *last)
-{
-	if (!*name)
-		return NULL;
-	if (last && strcmp(text_of(last->map, "name"), name) == 0)
-		return last;
-	for (size_t i = 0; i < view->map_count; i++)
-		if (strcmp(text_of(view->maps[i].map, "name"), name) == 0)
-			return &view->maps[i];
-	return NULL;
-}
 
 /*
  * Skips maps in the state "new", which are not usable yet or have been removed. After a removal,
@@ -64,17 +39,28 @@ static void add_maps(struct multipath_view *view)
 
 static void link_paths(struct multipath_view *view)
 {
-	struct json_object *sessions = view->replies[MULTIPATH_SESSIONS];
-	struct json_object *session = NULL;
-	struct multipath_map *map = NULL;
+	cleanup(json_putp) struct json_object *sessions = json_object_new_object(); /* by ID */
+	cleanup(json_putp) struct json_object *positions =
+		json_object_new_object(); /* of the maps */
 
+	for (size_t i = 0; i < length_of(view->replies[MULTIPATH_SESSIONS], "sessions"); i++) {
+		struct json_object *session = element_of(view->replies[MULTIPATH_SESSIONS],
+							 "sessions", i);
+
+		json_object_object_add(sessions, text_of(session, "id"), json_object_get(session));
+	}
+	for (size_t i = 0; i < view->map_count; i++)
+		json_add_number(positions, text_of(view->maps[i].map, "name"), (int64_t)i);
 	for (size_t i = 0; i < view->path_count; i++) {
 		struct json_object *path = element_of(view->replies[MULTIPATH_PATHS], "paths", i);
+		const char *name = text_of(path, "map");
+		struct multipath_map *map = *name && has(positions, name)
+						    ? &view->maps[number_of(positions, name)]
+						    : NULL;
 
-		if (!session || number_of(session, "id") != number_of(path, "session"))
-			session = find_session(sessions, number_of(path, "session"));
-		map = map_of(view, text_of(path, "map"), map);
-		view->paths[i] = (struct multipath_path){ view, path, session, map };
+		view->paths[i] = (struct multipath_path){
+			view, path, member_of(sessions, text_of(path, "session")), map
+		};
 		if (map && map->path_count == 0)
 			map->paths = &view->paths[i];
 		/*
@@ -110,42 +96,145 @@ void multipath_view_init(struct multipath_view *out)
 	out->replies[MULTIPATH_PATHS] = json_tokener_parse("{\"paths\":[]}");
 }
 
-static int read_replies(const char *socket, struct multipath_view *out, struct fault *fault)
+/* The members that this program reads. The unit tests' daemon also returns no others. */
+static const struct {
+	size_t reply;
+	enum multipath_needs needs;
+	const char *members;
+} wanted[] = {
+	{ MULTIPATH_MAPS, NEEDS_MAP_NAMES, "name alias wwid device state" },
+	{ MULTIPATH_MAPS, NEEDS_ALL,
+	  "vendor product revision serial size_bytes read_only policy path_selector failback "
+	  "no_path no_path_timeout_ms held_until_us paths_usable key_mode caller_key" },
+	{ MULTIPATH_PATHS, NEEDS_PATH_STATES,
+	  "map device state usable alua access target_preferred" },
+	{ MULTIPATH_PATHS, NEEDS_ALL,
+	  "name wwid session target lun group in_use target_port_group failures last_event" },
+	{ MULTIPATH_SESSIONS, NEEDS_ALL, "id state transport target portal local device" },
+};
+
+/* Replaces *@out, if @needs requires this reply. Passes @value as the parameter @selector. */
+static int read_reply(const char *socket, enum multipath_needs needs, size_t reply,
+		      const char *selector, const char *value, struct json_object **out,
+		      struct fault *fault)
 {
 	static const char *const methods[MULTIPATH_REPLY_COUNT] = {
 		[MULTIPATH_MAPS] = "ListMaps",
 		[MULTIPATH_PATHS] = "ListPaths",
 		[MULTIPATH_SESSIONS] = "ListSessions",
 	};
+	cleanup(json_putp) struct json_object *parameters = json_object_new_object();
 
-	multipath_view_init(out);
-	for (size_t i = 0; i < ARRAY_SIZE(methods); i++) {
-		json_object_put(take(out->replies[i]));
-		if (pathd_call(socket, methods[i], NULL, TIMEOUT_MS, &out->replies[i], fault) < 0)
+	for (size_t i = 0; i < ARRAY_SIZE(wanted); i++)
+		if (wanted[i].reply == reply && wanted[i].needs <= needs)
+			json_add_words(parameters, "members", wanted[i].members);
+	if (!has(parameters, "members"))
+		return 0;
+	json_add_text(parameters, selector, value);
+	json_object_put(take(*out));
+	return pathd_call(socket, methods[reply], take(parameters), TIMEOUT_MS, out, fault);
+}
+
+static int read_sessions_of_paths(const char *socket, enum multipath_needs needs,
+				  struct multipath_view *view, struct fault *fault)
+{
+	cleanup(json_putp) struct json_object *targets = json_object_new_object();
+	struct json_object *sessions = json_object_new_array();
+
+	view->replies[MULTIPATH_SESSIONS] = json_object_new_object();
+	json_object_object_add(view->replies[MULTIPATH_SESSIONS], "sessions", sessions);
+	for (size_t i = 0; i < length_of(view->replies[MULTIPATH_PATHS], "paths"); i++)
+		json_add_flag(targets,
+			      text_of(element_of(view->replies[MULTIPATH_PATHS], "paths", i),
+				      "target"),
+			      true);
+	json_object_object_foreach(targets, target, unused) {
+		cleanup(json_putp) struct json_object *reply = NULL;
+
+		if (read_reply(socket, needs, MULTIPATH_SESSIONS, "target", target, &reply, fault) <
+		    0)
 			return fault->code;
+		for (size_t i = 0; i < length_of(reply, "sessions"); i++)
+			json_object_array_add(sessions,
+					      json_object_get(element_of(reply, "sessions", i)));
 	}
 	return 0;
 }
 
-int multipath_view_read(const char *socket, struct multipath_view *out, struct fault *fault)
+static void lookup_name(const struct multipath_view *view, const char *name, char *out, size_t size)
 {
-	return read_replies(socket, out, fault) ?: multipath_view_link(out, fault);
+	const char *last = strrchr(name, '/');
+
+	multipath_kernel_name(last && view->ignores_links ? last + 1 : name, out, size);
 }
 
-int multipath_view_read_with_kernel(const char *socket, struct multipath_view *out,
-				    struct fault *fault)
+/* Returns false unless the query names a map or one of its paths, and the daemon lists that map. */
+static bool read_one_map(const char *socket, const struct multipath_query *query,
+			 struct multipath_view *out, struct fault *fault)
 {
-	struct fault unreachable = { 0 };
+	const struct multipath_path *path;
+	char name[256];
 
-	if (read_replies(socket, out, &unreachable) == -EACCES) {
-		*fault = unreachable;
+	lookup_name(out, query->name, name, sizeof(name));
+	if (read_reply(socket, query->needs, MULTIPATH_MAPS, "map", name,
+		       &out->replies[MULTIPATH_MAPS], fault) < 0 ||
+	    read_reply(socket, query->needs, MULTIPATH_PATHS, "map", name,
+		       &out->replies[MULTIPATH_PATHS], fault) < 0 ||
+	    read_sessions_of_paths(socket, query->needs, out, fault) < 0 ||
+	    multipath_view_link(out, fault) < 0)
+		return false;
+	/* The daemon accepts other names, and would take the device number 8:16 for SESSION:LUN. */
+	if (multipath_find_map(out, query->name))
+		return true;
+	path = multipath_find_path(out, query->name);
+	return path && path->map;
+}
+
+static int read_all_maps(const char *socket, enum multipath_needs needs, struct multipath_view *out,
+			 struct fault *fault)
+{
+	cleanup(json_putp) struct json_object *version = NULL;
+
+	if (needs == NEEDS_DAEMON)
+		return pathd_call(socket, "GetVersion", NULL, TIMEOUT_MS, &version, fault);
+	for (size_t i = 0; i < MULTIPATH_REPLY_COUNT; i++)
+		if (read_reply(socket, needs, i, "", NULL, &out->replies[i], fault) < 0)
+			return fault->code;
+	return 0;
+}
+
+static void clear(const struct multipath_query *query, struct multipath_view *view)
+{
+	multipath_view_free(view);
+	multipath_view_init(view);
+	view->ignores_links = query->ignores_links;
+}
+
+int multipath_view_read(const char *socket, const struct multipath_query *query,
+			struct multipath_view *out, struct fault *fault)
+{
+	struct fault failure = { 0 };
+
+	*out = (struct multipath_view){ 0 };
+	clear(query, out);
+	if (query->name && read_one_map(socket, query, out, &failure))
+		return 0;
+	clear(query, out);
+	/* Do not wait twice for a daemon that hangs. */
+	if (failure.code != -ETIMEDOUT) {
+		failure = (struct fault){ 0 };
+		read_all_maps(socket, query->needs, out, &failure);
+	}
+	if (failure.code < 0) {
+		if (!query->add_kernel_maps || failure.code == -EACCES) {
+			*fault = failure;
+			return fault->code;
+		}
+		clear(query, out);
+	}
+	if (query->add_kernel_maps && query->add_kernel_maps(out, fault) < 0)
 		return fault->code;
-	}
-	if (unreachable.code < 0) {
-		multipath_view_free(out);
-		multipath_view_init(out);
-	}
-	return kernel_maps_add(out, fault) ?: multipath_view_link(out, fault);
+	return multipath_view_link(out, fault);
 }
 
 void multipath_view_free(struct multipath_view *view)
@@ -167,13 +256,6 @@ void multipath_kernel_name(const char *name, char *out, size_t size)
 	if (last && realpath(name, link))
 		last = strrchr(link, '/');
 	snprintf(out, size, "%s", last ? last + 1 : name);
-}
-
-static void lookup_name(const struct multipath_view *view, const char *name, char *out, size_t size)
-{
-	const char *last = strrchr(name, '/');
-
-	multipath_kernel_name(last && view->ignores_links ? last + 1 : name, out, size);
 }
 
 const struct multipath_map *multipath_find_map(const struct multipath_view *view, const char *name)
@@ -213,14 +295,14 @@ const struct multipath_path *multipath_find_path(const struct multipath_view *vi
 const char *multipath_disk_text(const struct multipath_view *view, const char *disk,
 				const char *file, char *out, size_t size)
 {
-	cleanup(fclosep) FILE *stream = NULL;
+	cleanup(closep) int fd = -1;
 	char path[PATH_MAX];
+	ssize_t length;
 
-	*out = '\0';
 	snprintf(path, sizeof(path), "%s/class/block/%s/%s", view->sys, disk, file);
-	stream = *disk ? fopen(path, "re") : NULL;
-	if (!stream || !fgets(out, (int)size, stream))
-		*out = '\0';
+	fd = *disk ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+	length = fd >= 0 ? read(fd, out, size - 1) : 0;
+	out[MAX_OF(length, 0)] = '\0';
 	out[strcspn(out, "\n")] = '\0';
 	return out;
 }

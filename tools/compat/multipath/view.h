@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * A snapshot of all of pathd's maps and paths, for the multipathd output formats. It holds the
+ * A snapshot of pathd's maps and paths, for the multipathd output formats. It holds the
  * daemon's replies, and gives access to the disk attributes that are available only in sysfs.
  * Source: org.pathd.varlink, ListMaps, ListPaths and ListSessions.
  */
@@ -39,21 +39,30 @@ struct multipath_view {
 	bool ignores_links; /* names come from an unprivileged client, so lookups only compare text */
 };
 
+/** The parts of a view. Each includes those before it. */
+enum multipath_needs {
+	NEEDS_DAEMON = -3, /* only that pathd responds */
+	NEEDS_MAP_NAMES,   /* the names, WWIDs and devices of the maps */
+	NEEDS_PATH_STATES, /* the disks, states and priorities of the paths */
+	NEEDS_ALL,         /* is 0, so that a table's row gets it by default */
+};
+
+/** What a command reads from a view. A smaller view is faster on a host with many paths. */
+struct multipath_query {
+	const char *name; /* if this names a map or one of its paths, no other map is needed */
+	enum multipath_needs needs;
+	bool ignores_links; /* see struct multipath_view */
+	/* Also the kernel's maps that the daemon does not list. Then the daemon need not respond. */
+	int (*add_kernel_maps)(struct multipath_view *view, struct fault *fault);
+};
+
 /**
  * multipath_view_read - query the daemon. Blocks.
  *
  * Returns 0, or a negative errno in @fault. Call multipath_view_free() in both cases.
  */
-int multipath_view_read(const char *socket, struct multipath_view *out, struct fault *fault);
-
-/**
- * multipath_view_read_with_kernel - query the daemon, and add the kernel's maps that the daemon
- * does not list. It is not an error if the daemon does not respond. Blocks.
- *
- * Returns 0, or a negative errno in @fault. Call multipath_view_free() in both cases.
- */
-int multipath_view_read_with_kernel(const char *socket, struct multipath_view *out,
-				    struct fault *fault);
+int multipath_view_read(const char *socket, const struct multipath_query *query,
+			struct multipath_view *out, struct fault *fault);
 
 /** The first and last step of reading: create empty replies, and fill ->maps and ->paths. */
 void multipath_view_init(struct multipath_view *out);

@@ -10,9 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct json_object;
-struct multipath_map;
-struct multipath_path;
+#include "view.h"
 
 #define MULTIPATH_FIELD_SIZE 256
 
@@ -31,6 +29,7 @@ struct multipath_wildcard {
 	const char *member; /* JSON member of the map or path; NULL if ->write is set */
 	/** Optional. Writes at most MULTIPATH_FIELD_SIZE bytes to @field, which is initially "". */
 	void (*write)(const struct multipath_item *item, char *field);
+	enum multipath_needs needs;
 };
 
 extern const struct multipath_wildcard multipath_map_wildcards[];

@@ -16,6 +16,7 @@ const struct record_key *record_keys(enum record_kind kind, size_t *count);
 struct record_line {
 	char *key;
 	char *value; /* never empty */
+	size_t key_length;
 };
 
 struct record {

@@ -71,7 +71,7 @@ static int add_error(struct record_list *list, const char *path, const char *tex
 static int read_text(int at, const char *path, char **out)
 {
 	cleanup(closep) int fd = openat(at, path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	cleanup(freep) char *text = calloc(1, FILE_MAX + 1);
+	cleanup(freep) char *text = malloc(FILE_MAX + 1);
 	size_t length = 0;
 	ssize_t count = 1;
 
@@ -83,8 +83,11 @@ static int read_text(int at, const char *path, char **out)
 			return -errno;
 		length += (size_t)count;
 	}
+	if (!text)
+		return -ENOMEM;
+	text[length] = '\0';
 	*out = take(text);
-	return *out ? 0 : -ENOMEM;
+	return 0;
 }
 
 static int read_record(int at, const char *path, enum record_kind kind, struct record_list *list)
@@ -174,6 +177,30 @@ int record_list_read(const char *dir, enum record_kind kind, struct record_list 
 		code = read_directory(at, layouts[kind].dir, kind, layouts[kind].depth, out);
 	if (code < 0 && code != -ENOENT)
 		return fault_set(fault, code, "%s/%s: %s", dir, layouts[kind].dir, strerror(-code));
+	return 0;
+}
+
+int record_list_read_nodes(const char *dir, const char *target, struct record_list *out,
+			   struct fault *fault)
+{
+	const struct layout *layout = &layouts[RECORD_NODE];
+	cleanup(closep) int at = -1;
+	struct dirent **entries = NULL;
+	int count, code;
+
+	if (!target)
+		return record_list_read(dir, RECORD_NODE, out, fault);
+	*out = (struct record_list){ 0 };
+	at = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	count = at < 0 ? -1 : scandirat(at, layout->dir, &entries, is_visible, NULL);
+	code = count < 0 ? -errno : 0;
+	for (int i = 0; i < count && code == 0; i++)
+		if (strcasecmp(entries[i]->d_name, target) == 0)
+			code = read_entry(at, layout->dir, entries[i]->d_name, RECORD_NODE,
+					  layout->depth, out);
+	free_entries(entries, count);
+	if (code < 0 && code != -ENOENT)
+		return fault_set(fault, code, "%s/%s: %s", dir, layout->dir, strerror(-code));
 	return 0;
 }
 

@@ -61,8 +61,11 @@ bool record_is_valid_key(enum record_kind kind, const char *key)
 
 static struct record_line *find_line(const struct record *record, const char *key)
 {
+	const size_t length = strlen(key);
+
+	/* Most keys have the same beginning, so compare their lengths first. */
 	for (size_t i = 0; i < record->count; i++)
-		if (strcmp(record->lines[i].key, key) == 0)
+		if (record->lines[i].key_length == length && strcmp(record->lines[i].key, key) == 0)
 			return &record->lines[i];
 	return NULL;
 }
@@ -72,10 +75,11 @@ const char *record_get(const struct record *record, const char *key)
 	const struct record_line *line = find_line(record, key);
 	size_t count;
 	const struct record_key *keys = record_keys(record->kind, &count);
-	const size_t position = key_index(record->kind, key);
+	size_t position;
 
 	if (line)
 		return line->value;
+	position = key_index(record->kind, key);
 	return position < count ? keys[position].value : "";
 }
 
@@ -116,7 +120,7 @@ static int insert_line(struct record *record, size_t at, const char *key, char *
 		return -ENOMEM;
 	}
 	memmove(lines + at + 1, lines + at, (record->count - at) * sizeof(*lines));
-	lines[at] = (struct record_line){ .key = name, .value = value };
+	lines[at] = (struct record_line){ .key = name, .value = value, .key_length = strlen(name) };
 	record->count++;
 	return 0;
 }

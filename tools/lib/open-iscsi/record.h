@@ -112,6 +112,13 @@ struct record_list {
 };
 
 /**
+ * record_list_read_nodes - read the node records of @target, ignoring case, or with NULL all of them.
+ * @out: release it with record_list_free(), even after an error
+ */
+int record_list_read_nodes(const char *dir, const char *target, struct record_list *out,
+			   struct fault *fault);
+
+/**
  * record_list_read - read all records of one kind. A missing or empty directory is not an error.
  * @dir: see record_directory()
  * @out: release it with record_list_free(), even after an error

@@ -44,6 +44,13 @@ enum status show_list(struct context *context, const struct arguments *arguments
 		json_object_put(parameters);
 		return status;
 	}
+	if (table->other_members && !context->json) {
+		parameters = parameters ?: json_object_new_object();
+		if (arguments_flag(arguments, "names"))
+			json_add_words(parameters, "members", table->name);
+		else
+			table_request_members(table, &context->screen, parameters);
+	}
 	status = call_method(context, method, parameters, &reply);
 	if (status == STATUS_DONE)
 		print_list(context, arguments, table, reply);

@@ -161,10 +161,24 @@ enum status table_choose(struct context *context, const struct arguments *argume
 			   (int)strcspn(wrong, ","), wrong);
 }
 
-static void choose_all(const struct table *table, struct choice *choice)
+static void choose_for(const struct table *table, const struct screen *screen,
+		       struct choice *choice)
 {
+	if (screen->columns && !choose(table, screen->columns, choice))
+		return;
 	for (const struct column *column = table->columns; column->heading; column++)
 		choice->columns[choice->count++] = column;
+}
+
+void table_request_members(const struct table *table, const struct screen *screen,
+			   struct json_object *parameters)
+{
+	struct choice choice = { 0 };
+
+	choose_for(table, screen, &choice);
+	json_add_words(parameters, "members", table->other_members);
+	for (size_t i = 0; i < choice.count; i++)
+		json_add_words(parameters, "members", choice.columns[i]->member);
 }
 
 /* ---- cells ---- */
@@ -239,9 +253,6 @@ static char *format_cell(const struct column *column, const struct screen *scree
 			 struct json_object *row)
 {
 	struct cell cell = { .screen = screen, .row = row, .member = column->member };
-	char *safe = NULL;
-	size_t size;
-	FILE *out;
 
 	if (column->format)
 		column->format(&cell);
@@ -249,10 +260,8 @@ static char *format_cell(const struct column *column, const struct screen *scree
 		snprintf(cell.text, sizeof(cell.text), "%s",
 			 value_of(&cell) ? json_object_get_string(value_of(&cell)) : "");
 	squeeze(cell.text);
-	out = check_alloc(open_memstream(&safe, &size));
-	print_safe(out, *cell.text ? cell.text : "-", screen->utf8);
-	fclose(out);
-	return check_alloc(safe);
+	text_make_safe(cell.text, screen->utf8);
+	return check_alloc(strdup(*cell.text ? cell.text : "-"));
 }
 
 /* ---- rows ---- */
@@ -484,8 +493,7 @@ static char *render(const struct table *table, const struct screen *screen,
 	struct libscols_table *lines;
 	char *text = NULL;
 
-	if (!screen->columns || choose(table, screen->columns, &choice) != NULL)
-		choose_all(table, &choice);
+	choose_for(table, screen, &choice);
 	if (max_width) {
 		measure(table, screen, reply, headings, &choice);
 		fit(&choice, max_width, !screen->columns);

@@ -52,6 +52,11 @@ struct table {
 	 */
 	const char *failed;
 	const char *degraded;
+	/*
+	 * If the method has the parameter `members`: the space-separated members that the formatters
+	 * read besides those of the columns. Otherwise NULL.
+	 */
+	const char *other_members;
 	struct column columns[COLUMNS_MAX + 1]; /* terminated by a NULL heading */
 };
 
@@ -68,6 +73,10 @@ struct table {
  */
 enum status table_choose(struct context *context, const struct arguments *arguments,
 			 const struct table *table);
+
+/** table_request_members - limit the reply of a list method to what the table prints. */
+void table_request_members(const struct table *table, const struct screen *screen,
+			   struct json_object *parameters);
 
 /** table_print - print the headings and the rows of @reply. */
 void table_print(const struct table *table, const struct screen *screen, struct json_object *reply);

@@ -626,18 +626,34 @@ struct json_object *manager_describe_paths(struct manager *manager, const char *
 	return fake_list(manager, "ListPaths", "session", session);
 }
 
-struct json_object *manager_format_paths(struct manager *manager, const char *map, int64_t session)
+struct json_object *manager_format_paths(struct manager *manager, const char *map, int64_t session,
+					 const char *const *members)
 {
 	return manager_describe_paths(manager, map, session);
 }
 
-struct json_object *manager_format_maps(struct manager *manager)
+struct json_object *manager_format_maps(struct manager *manager, const char *map,
+					const char *const *members)
 {
-	return manager_describe_maps(manager, NULL);
+	return manager_describe_maps(manager, map);
+}
+
+struct json_object *manager_format_sessions(struct manager *manager, const char *target,
+					    const char *const *members)
+{
+	return manager_describe_sessions(manager, target, -1);
+}
+
+const char *manager_plane_name(const struct manager *manager)
+{
+	struct manager_status status = { 0 };
+
+	manager_status((struct manager *)manager, &status);
+	return status.plane;
 }
 
 struct json_object *manager_describe_timed_paths(struct manager *manager, const char *map,
-						 int64_t session)
+						 int64_t session, const char *const *members)
 {
 	return example_list(manager->idl, "ListPaths", "[{\"name\":\"timed\"}]");
 }

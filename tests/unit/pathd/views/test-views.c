@@ -38,7 +38,7 @@ static struct json_object *describe_paths(struct manager *manager)
 
 static struct json_object *describe_timed_paths(struct manager *manager)
 {
-	return manager_describe_timed_paths(manager, NULL, -1);
+	return manager_describe_timed_paths(manager, NULL, -1, NULL);
 }
 
 static struct json_object *describe_path_stats(struct manager *manager)
@@ -313,13 +313,30 @@ static void assert_same_json(struct json_object *write_only, struct json_object 
 
 static void formatted_lists_equal_the_descriptions(void **state)
 {
+	const char *const all[] = { NULL };
 	struct fixture *fixture = *state;
 
 	fixture_log_in(fixture, NULL);
 	fixture_lose(fixture, 1, PLANE_DOWN_RESET);
-	assert_same_json(manager_format_paths(fixture->manager, NULL, -1),
+	assert_same_json(manager_format_paths(fixture->manager, NULL, -1, all),
 			 describe_paths(fixture->manager));
-	assert_same_json(manager_format_maps(fixture->manager), describe_maps(fixture->manager));
+	assert_same_json(manager_format_maps(fixture->manager, NULL, all),
+			 describe_maps(fixture->manager));
+	assert_same_json(manager_format_sessions(fixture->manager, NULL, all),
+			 manager_describe_sessions(fixture->manager, NULL, -1));
+}
+
+static void a_list_has_only_the_requested_members(void **state)
+{
+	const char *const members[] = {
+		"paths", "stats.stalls", "stat", "name.x.y", "unknown", NULL
+	};
+	struct fixture *fixture = *state;
+
+	fixture_log_in(fixture, NULL);
+	assert_same_json(manager_format_maps(fixture->manager, "mpath0", members),
+			 json_tokener_parse(
+				 "[{\"name\":\"mpath0\",\"paths\":4,\"stats\":{\"stalls\":0}}]"));
 }
 
 static struct json_object *put_extreme_values(struct json_object *out)
@@ -332,13 +349,13 @@ static struct json_object *put_extreme_values(struct json_object *out)
 	put_text(out, "null", NULL);
 	put_number(out, "zero", 0);
 	put_number(out, "huge", UINT64_MAX);
-	put(out, "empty", object_new_like(out));
+	put(out, "empty", object_new_like(out, "empty"));
 	return out;
 }
 
 static void write_only_object_escapes_text_and_limits_numbers(void **state)
 {
-	assert_same_json(put_extreme_values(write_only_object_new()),
+	assert_same_json(put_extreme_values(object_new_with((const char *[]){ NULL })),
 			 put_extreme_values(json_object_new_object()));
 }
 
@@ -371,6 +388,7 @@ int main(void)
 		ROW(session_reports_parameters_and_their_source),
 		ROW(descriptions_are_filtered_by_map_and_session),
 		ROW(formatted_lists_equal_the_descriptions),
+		ROW(a_list_has_only_the_requested_members),
 		cmocka_unit_test(write_only_object_escapes_text_and_limits_numbers),
 		ROW(target_lookup_is_case_insensitive),
 	};

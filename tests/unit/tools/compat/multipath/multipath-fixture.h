@@ -45,14 +45,15 @@ static const struct fake_reply multipath_fixture[] = {
 	  "{'id':2,'transport':'iscsi','state':'up','local':'192.0.2.2:40001'},"
 	  "{'id':3,'transport':'iscsi','state':'up','local':'[2001:db8::1]:40001'}]}}" },
 	{ "GetStatus", "{'parameters':{'find_multipaths':'no','name_prefix':''}}" },
+	{ "GetVersion", "{'parameters':{'plane':'kernel'}}" },
 };
 
 /** multipath_fixture_add - append these replies after the first @count entries of @replies. */
 static inline void multipath_fixture_add(struct fake_reply *replies, size_t count)
 {
-	static char texts[4][2048];
+	static char texts[5][2048];
 
-	for (size_t i = 0; i < 4; i++) {
+	for (size_t i = 0; i < 5; i++) {
 		strcpy(texts[i], multipath_fixture[i].reply);
 		for (char *quote = texts[i]; (quote = strchr(quote, '\''));)
 			*quote = '"';

@@ -195,11 +195,38 @@ static void check_row(void **state)
 	if (row->call)
 		assert_non_null(strstr(calls, row->call));
 	else
-		assert_null(
-			strstr(strstr(calls, "ListSessions") ? strstr(calls, "ListSessions") : "",
-			       "\"method\""));
+		for (const char *call = calls; (call = strstr(call, "org.pathd."));)
+			assert_memory_equal(call += strlen("org.pathd."), "List", 4);
 	free(calls);
 	free(output);
+}
+
+static char *calls_of(const char *line)
+{
+	struct fake_reply replies[6] = { 0 };
+	struct fake_pathd *daemon;
+
+	multipath_fixture_add(replies, 0);
+	daemon = fake_pathd_start(replies);
+	free(command_reply(line, true, pathd_socket()));
+	return fake_pathd_stop(daemon);
+}
+
+static void a_command_asks_only_for_what_it_needs(void **state)
+{
+	char *calls = calls_of("show daemon");
+
+	assert_string_equal(calls, "{\"method\":\"org.pathd.GetVersion\"}\n");
+	free(calls);
+
+	calls = calls_of("show maps");
+	assert_null(strstr(calls, "ListPaths"));
+	free(calls);
+
+	calls = calls_of("show map data json");
+	for (char *rest = calls, *call; (call = strsep(&rest, "\n")) && *call;)
+		assert_true(strstr(call, "\"map\":\"data\"") || strstr(call, "\"target\":"));
+	free(calls);
 }
 
 /* A pattern is also a valid command, in which "*" is the argument. */
@@ -299,6 +326,7 @@ int main(void)
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 4] = {
 		cmocka_unit_test(reset_stats_clears_the_path_faults),
 		cmocka_unit_test(only_show_is_allowed_without_root),
+		cmocka_unit_test(a_command_asks_only_for_what_it_needs),
 		cmocka_unit_test(add_path_reinstates_manually_failed_path),
 	};
 
