@@ -121,11 +121,36 @@ static void add_period(struct json_object *out, const struct incident_member *me
 static const char *const diagnosis[] = { "what", "kind",  "object", "reason", "cause",
 					 "code", "event", "hint",   nullptr };
 
+/* If the last portal fails too, the status reports the target instead, but the first is still down. */
+static bool is_replaced_by(const struct incident_member *member,
+			   const struct incident_member *wider)
+{
+	const size_t sessions = get_length(member->record, "sessions");
+
+	return wider->first == member->first && wider->start_us > member->start_us &&
+	       wider->start_us - RECORD_LAG_US <= member->end_us &&
+	       member->end_us <= wider->start_us + RECORD_LAG_US && sessions > 0 &&
+	       sessions < get_length(wider->record, "sessions") &&
+	       record_has_sessions_of(wider->record, member->record);
+}
+
+/* A line covers the whole time for which the fault was present, also under another description. */
+static void add_continuations(struct json_object *problem, const struct incident_member *member,
+			      const struct incident_member *members, size_t count)
+{
+	for (const struct incident_member *other = members + member->first; other < members + count;
+	     other++)
+		if (is_replaced_by(member, other) || is_step_of(other, member))
+			add_period(problem, other);
+}
+
 /* The recurrences of a problem are one IncidentProblem, with the latest reason. */
-static void add_problem(struct json_object *problems, const struct incident_member *member)
+static struct json_object *add_problem(struct json_object *problems,
+				       const struct incident_member *member)
 {
 	const uint64_t key = record_key(member->record);
 	struct json_object *problem = nullptr;
+	bool continues;
 
 	for (size_t i = 0; i < json_object_array_length(problems) && !problem; i++) {
 		struct json_object *other = json_object_array_get_idx(problems, i);
@@ -141,11 +166,14 @@ static void add_problem(struct json_object *problems, const struct incident_memb
 			put_flag(problem, "transient", true);
 		json_object_array_add(problems, problem);
 	}
+	continues = get_number(problem, "start_us") != 0 &&
+		    member->start_us <= (get_number(problem, "end_us") ?: UINT64_MAX);
 	copy_members(problem, member->record, diagnosis);
 	add_period(problem, member);
 	record_set_number(problem, "occurrences",
 			  get_number(problem, "occurrences") +
-				  get_number(member->record, "occurrences"));
+				  get_number(member->record, "occurrences") - continues);
+	return problem;
 }
 
 static void add_effects(struct json_object *incident, struct json_object *record)
@@ -217,10 +245,14 @@ struct json_object *incident_describe(const struct incident_member *members, siz
 	put_number(incident, "id", get_number(members[first].record, "id"));
 	for (const struct incident_member *member = members + first; member < members + count;
 	     member++) {
+		struct json_object *problem;
+
 		if (member->first != first)
 			continue;
 		add_period(incident, member);
-		add_problem(problems, member);
+		problem = add_problem(problems, member);
+		if (!member->is_transient)
+			add_continuations(problem, member, members, count);
 		add_effects(incident, member->record);
 		counts_all_errors &= json_object_object_get(member->record, "errors") != nullptr;
 		knows_all_waits &= !get_number(member->record, "wait_unknown");

@@ -11,6 +11,7 @@
 #include "base/cleanup.h"
 #include "core/conditions.h"
 #include "core/events.h"
+#include "core/views.h"
 #include "history-file.h"
 #include "status/monitors.h"
 #include "util/json-members.h"
@@ -20,6 +21,7 @@
 
 /* Our limits. */
 #define HARMFUL_MS 2000 /* a map also lacks paths for a moment while it is created or removed */
+#define RETURN_MS 5000  /* a new daemon notices a silent connection within this time */
 #define REFRESH_MIN_MS 60000 /* a lasting problem is stored again, ever less often */
 #define WAIT_STEP_MS 2000    /* and if its longest wait has grown by a quarter and this much */
 #define PRESENT_MAX 64 /* of one kind, so that many maps cannot hide a portal; twice if I/O stops */
@@ -135,6 +137,20 @@ static void close_record(struct records *records, struct record *record)
 	store(records, record);
 }
 
+/* A new daemon needs time to find a problem again, but not if the whole host works. */
+static bool was_repaired_meanwhile(const struct records *records, const struct record *record,
+				   uint64_t now_ms)
+{
+	struct manager_status status;
+
+	if (record->state != RECORD_INHERITED || now_ms < record->state_ms + RETURN_MS)
+		return false;
+	manager_status(records->manager, &status);
+	return status.sessions_up == status.sessions && status.paths_missing == 0 &&
+	       status.maps_ok == status.maps && status.disks_ok == status.disks &&
+	       status.maps_absent == 0;
+}
+
 /* May free @record. */
 static void on_absent(struct records *records, struct record *record, uint64_t now_ms)
 {
@@ -155,7 +171,9 @@ static void on_absent(struct records *records, struct record *record, uint64_t n
 
 	if (has_just_ended)
 		store(records, record);
-	else if (record->state != RECORD_CLOSED && now_ms >= record->state_ms + INCIDENT_PAUSE_MS)
+	else if ((record->state != RECORD_CLOSED &&
+		  now_ms >= record->state_ms + INCIDENT_PAUSE_MS) ||
+		 was_repaired_meanwhile(records, record, now_ms))
 		close_record(records, record);
 }
 

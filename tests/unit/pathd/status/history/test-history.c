@@ -353,10 +353,10 @@ static void stall_during_a_steady_fault_is_a_separate_incident(void **state)
 	assert_string_equal(field(fixture, "/1/longest_wait_ms"), "5000");
 }
 
-static void broader_problem_begins_when_the_narrower_one_ends(void **state)
+static void narrower_problem_stays_open_during_a_broader_one(void **state)
 {
 	struct fixture *fixture = logged_in(state);
-	char end_us[24];
+	int64_t start_us;
 
 	take_down(fixture, 2);
 	run_s(fixture, 200);
@@ -366,8 +366,10 @@ static void broader_problem_begins_when_the_narrower_one_ends(void **state)
 	run_s(fixture, 100);
 	assert_string_equal(field(fixture, "/0/problems/0/kind"), "portal");
 	assert_string_equal(field(fixture, "/0/problems/1/kind"), "target");
-	snprintf(end_us, sizeof(end_us), "%s", field(fixture, "/0/problems/0/end_us"));
-	assert_string_equal(field(fixture, "/0/problems/1/start_us"), end_us);
+	assert_string_equal(field(fixture, "/0/problems/0/end_us"), "");
+	start_us = atoll(field(fixture, "/0/problems/0/start_us"));
+	assert_in_range(atoll(field(fixture, "/0/problems/1/start_us")) - start_us, 195000000,
+			210000000);
 }
 
 static void repeat_stalls(struct fixture *fixture, int times, uint32_t wait_ms,
@@ -612,6 +614,18 @@ static void incident_continues_across_a_restart(void **state)
 	assert_string_equal(field(fixture, "/0/end_us"), "");
 	assert_string_equal(field(fixture, "/0/occurrences"), "1");
 	assert_string_equal(field(fixture, "/0/errors"), ""); /* not 0: no daemon has counted all */
+}
+
+static void incident_ends_soon_after_a_restart_that_finds_it_repaired(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	take_down(fixture, 2);
+	run_s(fixture, 40);
+	fixture->portals[1].behavior = FIXTURE_PORTAL_ACCEPTS;
+	fixture_restart(fixture);
+	run_s(fixture, 10);
+	assert_string_equal(field(fixture, "/0/end_unknown"), "true");
 }
 
 /* The next daemon has no object for the map until the first session has returned. */
@@ -921,7 +935,7 @@ int main(void)
 		BOTH_PLANES(steady_fault_is_not_charged_with_a_stall),
 		BOTH_PLANES(steady_fault_is_not_charged_with_the_failover_of_another),
 		BOTH_PLANES(stall_during_a_steady_fault_is_a_separate_incident),
-		BOTH_PLANES(broader_problem_begins_when_the_narrower_one_ends),
+		BOTH_PLANES(narrower_problem_stays_open_during_a_broader_one),
 		BOTH_PLANES(short_stalls_add_up_to_one_incident),
 		KERNEL_ROW(short_stalls_of_a_plain_disk_add_up_too),
 		ENGINE_ROW(series_ends_after_10_minutes_without_a_stall),
@@ -936,6 +950,7 @@ int main(void)
 		KERNEL_ROW(gap_lists_the_plain_disks_of_the_sessions_that_are_down),
 		BOTH_PLANES(crash_of_the_host_leaves_no_gap),
 		BOTH_PLANES(incident_continues_across_a_restart),
+		ENGINE_ROW(incident_ends_soon_after_a_restart_that_finds_it_repaired),
 		BOTH_PLANES(outage_that_begins_at_a_restart_leaves_no_usable_path),
 		ENGINE_ROW(first_login_is_an_incident_only_once_it_has_failed),
 		BOTH_PLANES(incident_continues_if_the_next_daemon_finds_another_cause),

@@ -94,7 +94,7 @@ static const struct row {
 	  "a 0-50 a a; b 20-50; " },
 	{ "a problem that follows two incidents merges them",
 	  { SESSION(0, 9), { "3", 4, 9, LOGS ",'sessions':[3]" }, TARGET(9, 50) },
-	  "t 0-50 (1) (3) t; " },
+	  "t 0-50 (1) t (3); " },
 	{ "the incidents of 0.5.0 stay apart",
 	  { { "a", 0, 5, DATA }, { "b", 6, 9, DATA }, PORTAL_A(10, 50) },
 	  "a 0-5; b 6-9; a 10-50; " },
@@ -249,15 +249,48 @@ static void incident_omits_what_one_problem_could_not_measure(void **)
 	json_object_put(incident);
 }
 
+/* Returns the problem number @index of the one incident of @samples, as "OBJECT START-END". */
+static const char *line_of(const struct sample samples[RECORDS_MAX], size_t index)
+{
+	struct incident_member members[RECORDS_MAX];
+	const size_t count = group(samples, members);
+	struct json_object *incident = incident_describe(members, count, 0);
+	static char text[200];
+	FILE *out = fmemopen(text, sizeof(text), "w");
+
+	print_incident(out, json_object_get(json_object_array_get_idx(
+				    json_object_object_get(incident, "problems"), index)));
+	fclose(out);
+	json_object_put(incident);
+	for (size_t i = 0; i < count; i++)
+		json_object_put(members[i].record);
+	return text;
+}
+
+static void a_line_covers_the_time_of_its_fault(void **)
+{
+	const struct sample hang[RECORDS_MAX] = { STALL(0, 9), PORTAL_A(9, 11), CABLE(11, 21) };
+	const struct sample wider[RECORDS_MAX] = { PORTAL_A(0, 30), TARGET(30, OPEN) };
+	const struct sample back[RECORDS_MAX] = { PORTAL_A(0, 30), TARGET(30, 60),
+						  PORTAL_A(60, 90) };
+	const struct sample other[RECORDS_MAX] = { PORTAL_A(0, 30), PORTAL_B(30, 60) };
+
+	assert_string_equal(line_of(hang, 1), "a 0-21; ");
+	assert_string_equal(line_of(wider, 0), "a 0-now; ");
+	assert_string_equal(line_of(back, 0), "a 0-90; ");
+	assert_string_equal(line_of(other, 0), "a 0-30; ");
+}
+
 int main(void)
 {
-	struct CMUnitTest tests[ARRAY_SIZE(rows) + 2] = {
+	struct CMUnitTest tests[ARRAY_SIZE(rows) + 3] = {
 		cmocka_unit_test(incident_has_the_worst_effects_of_its_problems),
 		cmocka_unit_test(incident_omits_what_one_problem_could_not_measure),
+		cmocka_unit_test(a_line_covers_the_time_of_its_fault),
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		tests[i + 2] = (struct CMUnitTest){ .name = rows[i].name,
+		tests[i + 3] = (struct CMUnitTest){ .name = rows[i].name,
 						    .test_func = check_row,
 						    .initial_state = (void *)&rows[i] };
 	return cmocka_run_group_tests_name("incidents", tests, NULL, NULL);
