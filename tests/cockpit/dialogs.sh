@@ -33,7 +33,7 @@ step "an empty secret is an error that names its field" 'press Targets && press 
 step "a wrong secret stores nothing" 'log_in_with wrong-secret-1 && see "dialog .alert" authentication && stored_logins 0 &&
 	is "$(query .state status)" ok'
 step "a retry obeys the state of Persistent" 'press "$persistent" && log_in_with $secret && dialog_closes && see "[data-map=$map]" && stored_logins 0'
-in_both_themes "a login that is persistent on one portal says so" 'ctl login $iqn --portal $a --persistent >&2 && press Targets &&
+in_both_themes "a login that is persistent on one portal is marked" 'ctl login $iqn --portal $a --persistent >&2 && press Targets &&
 	see td "persistent on 1 of 2 portals" && ctl target list | grep "on 1 of 2 portals"'
 step "its menu makes the other one persistent" 'choose $iqn "Make persistent" && see td "^persistent$" && stored_logins 2'
 step "a mistyped secret does not replace the stored one" 'choose $iqn "Log out" && press "Log out" && dialog_closes &&
@@ -64,7 +64,7 @@ ctl policy set $map default >&2
 # ---- faults ----
 
 start_traffic 3600 || exit 1
-# The writes wait until a new connection through the other portal has ended those of the failed one.
+# The writes wait until a new connection through the other portal has stopped those of the failed one.
 proxy p0 silent >/dev/null && proxy p1 drop >/dev/null
 in_both_themes "a stall shows the age of its oldest request" 'see "[data-map=$map][data-state=stalled]" "> [0-9.]+ s" &&
 	see "[data-plot=\"Mean latency\"] strong" "oldest request" && ! shows .charts "no I/O" && see ".box .badge.warning" ^lo$'

@@ -212,7 +212,7 @@ static char *calls_of(const char *line)
 	return fake_pathd_stop(daemon);
 }
 
-static void a_command_asks_only_for_what_it_needs(void **state)
+static void a_command_requests_only_what_it_needs(void **state)
 {
 	char *calls = calls_of("show daemon");
 
@@ -326,7 +326,7 @@ int main(void)
 	struct CMUnitTest tests[ARRAY_SIZE(rows) + 4] = {
 		cmocka_unit_test(reset_stats_clears_the_path_faults),
 		cmocka_unit_test(only_show_is_allowed_without_root),
-		cmocka_unit_test(a_command_asks_only_for_what_it_needs),
+		cmocka_unit_test(a_command_requests_only_what_it_needs),
 		cmocka_unit_test(add_path_reinstates_manually_failed_path),
 	};
 
