@@ -107,7 +107,8 @@ fence_node() {
 
 show_history() {
 	heading "The history shows what happened"
-	expect "the history has the pulled cable" "any(.incidents[]; .object == \"$second_link\" and .end_us)" history
+	expect "the history has the pulled cable" \
+		"any(.incidents[] | (.problems // [.])[]; .object == \"$second_link\" and .end_us and (.transient | not))" history
 	show "pathctl history"
 }
 
