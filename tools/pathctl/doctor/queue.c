@@ -10,7 +10,7 @@
 #include "base/cleanup.h"
 
 #include "doctor.h"
-#include "import/machine.h"
+#include "pathctl/import/machine.h"
 #include "kernel/dm/table.h"
 #include "lib/json.h"
 
