@@ -23,7 +23,7 @@ spawn multipathd.log "$scenario_build/tools/multipathd" -d -s
 multipathd_pid=$spawned
 targets_pids+=("$multipathd_pid")
 check "the multipathd service responds" wait_until 5 multipathd show daemon
-equals "show daemon reports idle without paths" "$(multipathd show daemon)" "pid $multipathd_pid idle"
+equals "show daemon reports the PID without paths" "$(multipathd show daemon)" "pid $multipathd_pid running"
 
 check "login creates a map" attach "${proxy_ports[@]}"
 wwid=$(map_field "$map" wwid)
