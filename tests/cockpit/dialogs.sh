@@ -59,7 +59,7 @@ save_while_b_is_absent() { # COMMANDS: edit the open dialog
 step "the weight of an absent path is kept" 'save_while_b_is_absent "fill \"Weight of path \$(path_at $a)\" 5" && is "$(settings weight)" "[5,50]"'
 step "an absent path stays the preferred one" 'ctl policy set $map failover --preferred "$(path_at $b)" >&2 &&
 	save_while_b_is_absent "fill \"Role of path \$(path_at $a)\" primary" && is "$(settings preferred)" "[false,true]"'
-ctl policy set $map default >&2
+ctl policy set $map round-robin >&2 # so that a path that hangs gets some of the writes
 
 # ---- faults ----
 
@@ -100,6 +100,6 @@ step "the sessions are shown after their portals are removed" 'ctl login $iqn >&
 	dialog_closes && ctl portal remove $b >&2 && see .card "Add a portal or" && see ".badge.ok" "2 of 2 logged in"'
 step "the stored logins provide the portals after a logout" 'choose $iqn "Log out" && press "Log out" && dialog_closes && press "Log in: $iqn" &&
 	see "dialog .choice" "$b" && press "Log in" && dialog_closes && see "[data-map=$map][data-state=ok]"'
-step "an action without a daemon names the daemon" 'choose $map "Change policy" && press round-robin && end_pathd && press Save &&
+step "an action without a daemon names the daemon" 'choose $map "Change policy" && press failover && end_pathd && press Save &&
 	see "dialog .alert" "pathd is not running"'
 equals "the page raised no exception and broke no content security rule" "$(page_errors)" ""

@@ -30,7 +30,7 @@ equals "it has used the host's name" "$(jq -r .initiator "$work/report.json")" i
 equals "failover and fencing are tested on an idle LUN" "$(results)" "passed preempt"
 intact check "the test data is removed" cmp -n $((8 << 20)) /tmp/b2.img /dev/zero
 
-refused "a LUN whose map is open is no scratch LUN" "process .* has dm-[0-9]+ open" 1 trial --scratch-lun 1 3<"$scratch"
+refused "a LUN whose map is open is no scratch LUN" "dm-[0-9]+ is open in process" 1 trial --scratch-lun 1 3<"$scratch"
 echo "0 8 linear $scratch 0" | dmsetup create holder
 refused "a LUN whose map has a holder is no scratch LUN" "is used by .*holder" 1 trial --scratch-lun 1
 dmsetup remove --retry holder
@@ -41,4 +41,4 @@ stop_traffic "no I/O error, and all data is verified"
 
 check "multipathd removes the map" wait_until 5 multipath -f "${scratch##*/}"
 exec 3<"/dev/disk/by-path/ip-10.0.1.2:3260-iscsi-$iqn-lun-1"
-refused "a LUN whose disk is open is no scratch LUN" "has sd[a-z] open" 1 trial --scratch-lun 1
+refused "a LUN whose disk is open is no scratch LUN" "sd[a-z] is open .*in process" 1 trial --scratch-lun 1
