@@ -48,6 +48,6 @@ static inline const char *files_next(struct files *files)
 #define files_each(name, all) \
 	FILES_HOLD(name##_all, all) for (const char *name; (name = files_next(&name##_all));)
 
-/* Runs the next statement once, so that a `break` in it ends the whole iteration. */
+/* Runs the next statement once, so that a `break` in it exits the whole loop. */
 #define FILES_HOLD(name, all) \
 	for (cleanup(files_clear) struct files name = (all); !name.is_done; name.is_done = true)

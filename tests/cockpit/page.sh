@@ -80,7 +80,7 @@ step "a path is failed, and its menu button keeps the focus" 'choose $first "Dis
 	is "$(js "return document.activeElement.ariaLabel")" "Actions: $first"'
 step "the failed path is listed as waiting for an administrator" 'see .problems "^Waiting for an administrator.*$map.*disabled"'
 step "its hint names the menu item" 'path_in $first admin-failed "disabled" && see .alert "Hint: .*Enable path" && ! shows .alert pathctl'
-step "the last path cannot be disabled, and the dialog says why" 'choose $second "Disable path" && see dialog "last usable path" && lacks .destructive'
+step "the last path cannot be disabled, and the dialog shows the reason" 'choose $second "Disable path" && see dialog "last usable path" && lacks .destructive'
 step "a path is reinstated" 'press Close && choose $first "Enable path" && path_in $first up'
 proxy p1 down >/dev/null
 step "a cut path is shown with its cause, and its portal is marked" 'path_in $second down refused &&

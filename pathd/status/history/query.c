@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Answers ListIncidents. A worker thread reads the history file. */
+/* Implements ListIncidents. A worker thread reads the history file. */
 #include <errno.h>
 #include <json-c/json.h>
 #include <stdlib.h>

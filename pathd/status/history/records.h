@@ -27,7 +27,7 @@ void records_update(struct records *records, const struct list *problems);
 /** Appends @json to the file. It gets an ID if it has none. */
 void records_store(struct records *records, struct json_object *json);
 
-/** Logs that the Incident @json, which had begun with the ID @id, has ended. */
+/** Logs the end of the Incident @json, which had begun with the ID @id. */
 void records_log_end(struct records *records, const char *id, struct json_object *json);
 
 /** Notes that the writes of a session were resent without the target's confirmation. */

@@ -58,7 +58,7 @@ FILE *machine_open(const struct doctor *doctor, const char *path)
 	return machine_path(doctor, full, sizeof(full), "%s", path) ? fopen(full, "re") : NULL;
 }
 
-/* Each iscsi_tcp session has a SCSI host of its own, which the daemon reports as its device. */
+/* Each iscsi_tcp session has a separate SCSI host, which the daemon reports as its device. */
 static bool daemon_lists(const struct doctor *doctor, uint32_t sid, bool as_foreign)
 {
 	char device[32];
