@@ -2,37 +2,29 @@
 #include "bindings.h"
 
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "base/cleanup.h"
 #include "base/fnv.h"
+#include "files.h"
 
-#define MARK "# added by pathd"
-
+/* Clones often keep the machine ID, but get their own host name. */
 struct bindings_mark bindings_mark_read(const char *root)
 {
-	cleanup(fclosep) FILE *file = nullptr;
-	struct bindings_mark mark = { MARK };
-	char path[PATH_MAX], id[33];
+	const struct file_text id = file_line("%s/etc/machine-id", root);
+	const struct file_text name = file_line("%s/etc/hostname", root);
+	const uint32_t of_id = fnv32(FNV32_BASIS, id.text, strlen(id.text));
+	struct bindings_mark mark;
 
-	snprintf(path, sizeof(path), "%s/etc/machine-id", root);
-	file = fopen(path, "re");
-	if (file && fscanf(file, "%32s", id) == 1)
-		snprintf(mark.text, sizeof(mark.text), MARK " on %08" PRIx32,
-			 fnv32(FNV32_BASIS, id, strlen(id)));
+	snprintf(mark.text, sizeof(mark.text), BINDINGS_COMMENT " on %08" PRIx32,
+		 fnv32(of_id, name.text, strlen(name.text)));
 	return mark;
 }
 
 bool binding_parse(const char *line, const struct bindings_mark *mark, struct binding *out)
 {
-	const char *comment = strstr(line, MARK);
-
 	if (sscanf(line, "%255s %255s", out->name, out->wwid) != 2 || out->name[0] == '#')
 		return false;
-	/* The lines of 0.5.0 name no host. */
-	out->is_own = comment && (!strstr(comment, " on ") ||
-				  (strstr(mark->text, " on ") && strstr(comment, mark->text)));
+	out->is_own = strstr(line, mark->text);
 	return true;
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #define BINDINGS_FILE "/etc/multipath/bindings"
+#define BINDINGS_COMMENT "# added by pathd" /* the part that is the same on all hosts */
 
 struct bindings_mark {
 	char text[32];
@@ -16,7 +17,7 @@ struct binding {
 	bool is_own; /* this host's pathd has added it, so it is no setting */
 };
 
-/** Returns the comment for this host's lines. It reads etc/machine-id below @root, which may be "". */
+/** Returns the comment for this host's lines. It reads files in etc below @root, which may be "". */
 struct bindings_mark bindings_mark_read(const char *root);
 
 /** Returns false if @line is a comment or has no WWID. */

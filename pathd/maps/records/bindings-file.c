@@ -47,8 +47,12 @@ static bool update_lines(FILE *file, const struct addition *addition)
 		has_newline = line[length - 1] == '\n';
 		if (!has_name && !has_wwid)
 			continue;
-		/* An own line without this host's mark would be ignored in a copy on another node. */
-		if (old.is_own ? is_same && strstr(line, mark.text) : is_same || !addition->renamed)
+		/*
+		 * pathd may have added the same line under another mark, as before a change of the
+		 * host name. It would become a setting, and prevent a rename, so it is replaced.
+		 */
+		if (is_same ? old.is_own || !strstr(line, BINDINGS_COMMENT)
+			    : !old.is_own && !addition->renamed)
 			adds = false;
 		else if (pwrite(fileno(file), "#", 1, ftell(file) - length) != 1)
 			return false;

@@ -117,7 +117,7 @@ equals "the bindings name the maps" "$(multipathd reconfigure) $(name_of a1) $(n
 printf '%s\n' "mpatha $(lio_wwid a3)" "mpathb $(lio_wwid a1)" >/etc/multipath/bindings
 equals "the bindings of another node swap the names" "$(multipathd reconfigure) $(name_of a1) $(name_of a3)" "ok mpathb mpatha"
 : >/etc/multipath/bindings && multipathd reconfigure >&2
-echo 0123456789abcdef0123456789abcdef >/etc/machine-id
+cp /etc/machine-id "$work" && echo 0123456789abcdef0123456789abcdef >/etc/machine-id
 ctl map rename mpathb mpath7 >&2 && ctl map rename mpatha mpath8 >&2 && nap 2
 check "pathd's own lines do not prevent a rename" eval 'multipathd reconfigure && ctl map rename mpath8 mpath9' && nap 2
 cp /etc/multipath/bindings "$work/bindings"
@@ -125,6 +125,18 @@ echo fedcba9876543210fedcba9876543210 >/etc/machine-id # the same LUNs on a seco
 ctl map rename mpath7 mpath0 >&2 && ctl map rename mpath9 mpath7 >&2 && nap 2
 cp "$work/bindings" /etc/multipath/bindings
 equals "the bindings of a node with pathd apply too" "$(multipathd reconfigure) $(name_of a1) $(name_of a3)" "ok mpath7 mpath9"
+: >/etc/multipath/bindings && multipathd reconfigure >&2
+ctl map rename mpath7 mpath5 >&2 && ctl map rename mpath9 mpath6 >&2 && nap 2
+cp /etc/multipath/bindings "$work/bindings"
+echo clone >/etc/hostname
+ctl map rename mpath5 mpath0 >&2 && ctl map rename mpath6 mpath5 >&2 && nap 2
+cp "$work/bindings" /etc/multipath/bindings
+equals "so do those of a clone with the same machine ID" "$(multipathd reconfigure) $(name_of a1) $(name_of a3)" "ok mpath5 mpath6"
+printf '%s # added by pathd\n' "mpath6 $(lio_wwid a1)" "mpath5 $(lio_wwid a3)" >/etc/multipath/bindings
+equals "so do those of a node with 0.5.0" "$(multipathd reconfigure) $(name_of a1) $(name_of a3)" "ok mpath6 mpath5"
+mv /etc/multipath/bindings "$work/bindings" && multipathd reconfigure >&2 && cp "$work/bindings" /etc/multipath/bindings
+cp "$work/machine-id" /etc && systemctl restart pathd.service && nap 5
+check "the lines that 0.5.0 has added on this host do not prevent a rename" eval 'multipathd reconfigure && ctl map rename mpath6 mpath7'
 block devices "$(block device 'vendor OTHER' 'product .*' 'user_friendly_names no')" >>$conf
 echo "mpathc $(lio_wwid a1)" >/etc/multipath/bindings
 warns "a binding that may not apply is reported" "mpathc.*set an alias" multipath -r

@@ -64,9 +64,6 @@ def run_seed(seed):
     output = run_guest(seed, "pathd")
     if "fatal: " in output:
         print(f"fatal: wrong data or a crash with seed {seed}")
-    for line in output.splitlines():
-        if line.startswith("xfail "):
-            print(f"xfail seed {seed}, {line.removeprefix('xfail ')}\n", end="", flush=True)
     passes, own_rounds = report(f"seed {seed}: pathd keeps its rules", first_failure(output)), parse_rounds(output)
     if seed >= options.first + options.compared:
         return passes, own_rounds, []
