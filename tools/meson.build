@@ -67,7 +67,7 @@ import_lib = static_library(
 )
 import_dep = declare_dependency(link_with : import_lib, dependencies : import_needs)
 
-pathctl_needs = [client_dep, config_dep, dm_table_dep, import_dep, policies_dep, smartcols_dep]
+pathctl_needs = [client_dep, config_dep, dm_table_dep, import_dep, policies_dep]
 pathctl_lib = static_library(
   'pathctl',
   files(

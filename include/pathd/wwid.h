@@ -39,7 +39,8 @@ static inline char *wwid_unescape(const char *text, char *out, size_t size)
 		unsigned char byte = *text;
 		int used = 1;
 
-		sscanf(text, "\\x%2hhx%n", &byte, &used);
+		if (byte == '\\')
+			sscanf(text, "\\x%2hhx%n", &byte, &used);
 		out[length++] = (char)byte;
 		text += used;
 	}

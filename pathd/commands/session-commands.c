@@ -50,7 +50,13 @@ int nexus_error_unmanaged(const struct nexus *nexus, struct fault *fault)
 		nexus->id, nexus->target, nexus->transport);
 }
 
-static void rescan(struct nexus *nexus, struct command *command)
+static bool is_path_of(const struct path *path, const struct path *volume)
+{
+	return path == volume || (path->map && path->map == volume->map);
+}
+
+/* @only: a path of the only volume to check, without a scan for other LUNs; NULL: all */
+static void rescan(struct nexus *nexus, const struct path *only, struct command *command)
 {
 	const char *name = nexus->portal[0] ? nexus->portal : nexus->target;
 	struct path *path;
@@ -71,12 +77,19 @@ static void rescan(struct nexus *nexus, struct command *command)
 	list_for_each_safe(path, after, &nexus->paths, node) {
 		struct dsm_path_event event = { .kind = DSM_PATH_IDENTITY_HINT };
 
+		if (only && !is_path_of(path, only))
+			continue;
 		if (path->map)
 			map_unhide(path->map);
 		if (path_is_released(path))
 			nexus->manager->setup.plane_ops->host->lun_rescan(nexus->manager->plane,
 									  nexus->id, path->lun);
 		path_event(path, &event);
+	}
+	/* The end of a probe completes the command, but a disabled path starts none. */
+	if (only) {
+		nexus_settle(nexus);
+		return;
 	}
 	luns_clear_deleted(nexus);
 	task_scan(nexus);
@@ -100,7 +113,7 @@ static bool is_to_scan(const struct nexus *nexus, struct manager_session_selecto
 
 	if (volume)
 		list_for_each(path, &nexus->paths, node)
-			if (path == volume || (path->map && path->map == volume->map))
+			if (is_path_of(path, volume))
 				which.target = nexus_shown_target(nexus);
 	return nexus_selected(nexus, &which);
 }
@@ -130,7 +143,7 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 	wwids_file_read(manager);
 	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (is_to_scan(nexus, *which, volume))
-			rescan(nexus, command);
+			rescan(nexus, which->volume_only ? volume : NULL, command);
 	command_release(command);
 	return 0;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "commands/commands.h"
 #include "core/describe.h"
 #include "core/views.h"
@@ -25,6 +26,7 @@ static struct json_object *counts_json(struct call *call, const struct manager_s
 	put_number(counts, "persistent", status->persistents);
 	put_number(counts, "sessions", status->sessions);
 	put_number(counts, "sessions_up", status->sessions_up);
+	put_number(counts, "sessions_probing", status->sessions_probing);
 	put_number(counts, "paths", status->paths + status->paths_missing);
 	put_number(counts, "paths_usable", status->paths_usable);
 	put_number(counts, "maps", status->maps);
@@ -40,6 +42,19 @@ static struct json_object *counts_json(struct call *call, const struct manager_s
 	put_number(counts, "control_clients", list_count(&call_control(call)->clients));
 	put_number(counts, "subscribers", list_count(&call_control(call)->subscribers));
 	return counts;
+}
+
+static struct json_object *path_states_json(const struct manager_status *status)
+{
+	struct json_object *states = json_object_new_object();
+	size_t others = status->paths;
+
+	for (enum manager_path_state state = 0; state < ARRAY_SIZE(status->mapped_paths); state++) {
+		put_number(states, manager_path_state_name(state), status->mapped_paths[state]);
+		others -= status->mapped_paths[state];
+	}
+	put_number(states, "unmapped", others);
+	return states;
 }
 
 static struct json_object *conditions_json(const struct manager_status *status)
@@ -79,6 +94,7 @@ static void on_status(struct call *call)
 	put_number(parameters, "started_us", status.started_us);
 	put_text(parameters, "state", state);
 	put(parameters, "counts", counts_json(call, &status));
+	put(parameters, "path_states", path_states_json(&status));
 	put(parameters, "login_failures", manager_describe_login_failures(manager));
 	put_number(parameters, "write_drain_timeouts", status.write_drain_timeouts);
 	put(parameters, "unconfirmed_writes", manager_describe_unconfirmed_writes(manager));

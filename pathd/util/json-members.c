@@ -88,7 +88,12 @@ static bool is_wanted(const struct members *members, const char *name)
 {
 	if (!members || !members->wanted || !*members->wanted)
 		return true;
+	/* This runs for each member of each object, so reject most entries by their first letter. */
+	const char first = *(members->outer ?: name);
+
 	for (const char *const *wanted = members->wanted; *wanted; wanted++) {
+		if (**wanted != first)
+			continue;
 		const char *path = members->outer ? below(*wanted, members->outer) : *wanted;
 
 		if (path && ((members->outer && !*path) || below(path, name)))

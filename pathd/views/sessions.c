@@ -6,6 +6,7 @@
 #include <json-c/json.h>
 #include <strings.h>
 
+#include "base/hex.h"
 #include "core/describe.h"
 #include "maps/luns/luns.h"
 #include "maps/paths/paths.h"
@@ -218,8 +219,7 @@ static void put_names(struct json_object *out, const struct session *session)
 	const uint8_t *isid = identity->login_isid.bytes;
 	char text[SHOWN_ISID_SIZE];
 
-	snprintf(text, sizeof(text), "%02x%02x%02x%02x%02x%02x", isid[0], isid[1], isid[2], isid[3],
-		 isid[4], isid[5]);
+	hex_format(isid, sizeof(identity->login_isid.bytes), text);
 	if (session->target && session->target->spelling)
 		put_text(out, "reported_name", session->target->spelling);
 	put_text(out, "from", identity->from);

@@ -11,7 +11,7 @@ trap 'rm -rf "$work"' EXIT
 . "$source/tests/lib/suite.sh"
 
 # The libraries that every build needs.
-libraries=(libc6-dev libaio-dev libcmocka-dev libdevmapper-dev libinih-dev libjson-c-dev libsmartcols-dev
+libraries=(libc6-dev libaio-dev libcmocka-dev libdevmapper-dev libinih-dev libjson-c-dev
 	libsqlite3-dev libsystemd-dev libudev-dev liburcu-dev nettle-dev)
 # The programs that a build in a chroot needs, besides the compiler.
 programs=(coreutils dash meson ninja-build pkg-config sed)

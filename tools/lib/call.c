@@ -44,6 +44,12 @@ static int error_code(const char *error, struct json_object *parameters)
 	return code > 0 && code < 4096 ? (int)-code : -EIO;
 }
 
+bool pathd_is_too_old(const char *error, struct json_object *parameters)
+{
+	return strcmp(error, "org.varlink.service.MethodNotFound") == 0 ||
+	       strcmp(text_of(parameters, "reason"), "is not a known parameter") == 0;
+}
+
 void pathd_call_start(struct pathd_call *call, const char *socket, const char *method,
 		      struct json_object *parameters, int timeout_ms)
 {
@@ -66,7 +72,8 @@ int pathd_call_finish(struct pathd_call *call, int timeout_ms)
 		return call->fault.code;
 	error = text_of(call->message, "error");
 	parameters = member_of(call->message, "parameters");
-	reason = text_of(parameters, "reason");
+	reason = pathd_is_too_old(error, parameters) ? PATHD_TOO_OLD
+						     : text_of(parameters, "reason");
 	if (*error)
 		return fault_set(&call->fault, error_code(error, parameters), "%s",
 				 *reason ? reason : error);

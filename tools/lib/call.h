@@ -7,6 +7,10 @@
 
 #include "base/fault.h"
 
+/* The packages do not restart the daemon if that would interrupt I/O, or if its start would fail. */
+#define PATHD_TOO_OLD \
+	"the running pathd is older than this program; restart it to complete the upgrade"
+
 struct client;
 struct json_object;
 
@@ -72,3 +76,6 @@ void pathd_call_free(struct pathd_call *call); /* also usable with cleanup() */
  */
 int pathd_call(const char *socket, const char *method, struct json_object *parameters,
 	       int timeout_ms, struct json_object **reply, struct fault *fault);
+
+/** Returns whether the daemon has rejected a call because it lacks the method or a parameter. */
+bool pathd_is_too_old(const char *error, struct json_object *parameters);

@@ -336,7 +336,11 @@ int cluster_has_access(const struct cluster_call *call, uint16_t node, struct fa
 void cluster_reread(const char *socket, const char *map)
 {
 	const struct cluster_call call = {
-		.socket = socket, .timeout_ms = REREAD_MS, .maps = &map, .map_count = map != NULL
+		.socket = socket,
+		.timeout_ms = REREAD_MS,
+		.maps = &map,
+		.map_count = map != NULL,
+		.only_map = map,
 	};
 	cleanup(operation_free) struct operation operation = { 0 };
 	struct fault ignored = { 0 };

@@ -55,8 +55,8 @@ static int list_maps(struct operation *operation, struct cluster_node *out)
 
 	do {
 		free(take(out->maps));
-		if (cluster_daemon_list(call->socket, NULL, operation_left_ms(operation), out,
-					operation->fault) < 0)
+		if (cluster_daemon_list(call->socket, call->only_map, operation_left_ms(operation),
+					out, operation->fault) < 0)
 			return operation->fault->code;
 	} while (call->map_count == 0 && lacks_map(call, out) &&
 		 operation_wait_to_retry(operation, since_ms));

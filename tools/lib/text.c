@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <wchar.h>
 
 #include "base/array.h"
 #include "base/utf8.h"
@@ -56,10 +58,15 @@ size_t text_width(const char *text)
 {
 	size_t width = 0;
 
-	for (; *text; width++) {
-		const size_t length = utf8_printable(text);
+	for (; *text; text++, width++) {
+		wchar_t wide;
 
-		text += length ? length : 1;
+		if ((unsigned char)*text < 0x80 || !utf8_printable(text))
+			continue;
+		/* Many Asian characters take two columns. */
+		if (mbtowc(&wide, text, utf8_printable(text)) > 0 && wcwidth(wide) == 2)
+			width++;
+		text += utf8_printable(text) - 1;
 	}
 	return width;
 }

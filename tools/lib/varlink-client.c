@@ -252,6 +252,24 @@ static bool is_refusal(struct json_object *reply)
 				       strcmp(cause, "too-many-subscribers") == 0);
 }
 
+/*
+ * These parameters only save work. After an upgrade, the daemon keeps running until its restart is
+ * safe, and may not know them yet. Returns whether @reply rejects one, which is then removed.
+ */
+static bool drop_rejected_hint(struct json_object *call, struct json_object *reply)
+{
+	struct json_object *parameters = member_of(call, "parameters");
+	const char *name = text_of(member_of(reply, "parameters"), "parameter");
+	const bool is_hint = strcmp(name, "members") == 0 || strcmp(name, "volume_only") == 0 ||
+			     (strcmp(name, "map") == 0 &&
+			      strcmp(text_of(call, "method"), "org.pathd.ListMaps") == 0);
+
+	if (!is_hint || !has(reply, "error") || !has(parameters, name))
+		return false;
+	json_object_object_del(parameters, name);
+	return true;
+}
+
 static int64_t now_ms(void)
 {
 	struct timespec now;
@@ -270,6 +288,12 @@ int client_receive(struct client *client, int timeout_ms, struct json_object **r
 	while (receive_reply(client, left_ms, reply, fault) == 0) {
 		const int64_t elapsed_ms = now_ms() + delay_ms - begun_ms;
 
+		if (drop_rejected_hint(client->call, *reply)) {
+			json_object_put(take(*reply));
+			if (send_call(client, fault) < 0)
+				break;
+			continue;
+		}
 		if (!client->call || !is_refusal(*reply) ||
 		    (retry_ms >= 0 && elapsed_ms > retry_ms)) {
 			json_object_put(take(client->call));

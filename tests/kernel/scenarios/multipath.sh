@@ -63,6 +63,8 @@ for name in $(disks_of); do
 done
 equals "resize map succeeds" "$(multipathd resize map "$grown")" ok
 equals "the map has the new size when resize map returns" "$(blockdev --getsize64 "/dev/mapper/$grown")" $((96 << 20))
+lio_resize one 128
+equals "resize map also reads the new size itself" "$(multipathd resize map "$grown") $(blockdev --getsize64 "/dev/mapper/$grown")" "ok $((128 << 20))"
 
 # ---- failing a path manually, and removing a volume ----
 

@@ -116,18 +116,6 @@ int action_remove_unused(const char *socket, const struct multipath_view *view, 
 	return result;
 }
 
-/* Errors are ignored, because the sessions of some paths may be down. */
-static void rescan_map_sessions(const char *socket, const struct multipath_map *map)
-{
-	for (size_t i = 0; i < map->path_count; i++) {
-		struct json_object *parameters = json_object_new_object();
-		struct fault ignored = { 0 };
-
-		json_add_number(parameters, "session", number_of(map->paths[i].path, "session"));
-		call_rescan(socket, parameters, &ignored);
-	}
-}
-
 static long long sectors(const struct multipath_view *view, const char *disk)
 {
 	char text[32];
@@ -149,13 +137,18 @@ static bool has_size_of_disks(const struct multipath_map *map)
 }
 
 int action_resize_map(const char *socket, const struct multipath_view *view, const char *map,
-		      struct fault *fault)
+		      enum resize_scope scope, struct fault *fault)
 {
 	const struct multipath_map *found = multipath_find_map(view, map);
+	struct json_object *parameters;
 
 	if (!found)
 		return no_map(map, fault);
-	rescan_map_sessions(socket, found);
+	parameters = json_object_new_object();
+	json_add_text(parameters, "target", text_of(found->map, "name"));
+	json_add_flag(parameters, "volume_only", scope == RESIZE_ONLY_MAP);
+	/* The sessions of some paths may be down, so only the sizes decide. */
+	call_rescan(socket, parameters, &(struct fault){ 0 });
 	for (int i = 0; i < POLL_TRIES; i++) {
 		if (has_size_of_disks(found))
 			return 0;

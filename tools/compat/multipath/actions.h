@@ -18,9 +18,14 @@ int action_remove_map(const char *socket, const struct multipath_view *view, con
 int action_remove_unused(const char *socket, const struct multipath_view *view,
 			 struct fault *fault);
 
-/** action_resize_map - rescan the map's sessions and wait until it has the size of its disks. */
+enum resize_scope {
+	RESIZE_ONLY_MAP,
+	RESIZE_WITH_SESSIONS, /* also scan the sessions of its paths for other LUNs */
+};
+
+/** action_resize_map - read the LUN's size again, and wait until the map has the size of its disks. */
 int action_resize_map(const char *socket, const struct multipath_view *view, const char *map,
-		      struct fault *fault);
+		      enum resize_scope scope, struct fault *fault);
 
 /** action_rescan - scan all targets for new LUNs. Their maps exist when this returns. */
 int action_rescan(const char *socket, const struct multipath_view *view, struct fault *fault);

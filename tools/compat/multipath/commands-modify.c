@@ -66,7 +66,8 @@ static int del_maps(const struct command_call *call, struct fault *fault)
 
 static int resize_map(const struct command_call *call, struct fault *fault)
 {
-	return action_resize_map(call->socket, call->view, call->arguments[0], fault);
+	return action_resize_map(call->socket, call->view, call->arguments[0], RESIZE_ONLY_MAP,
+				 fault);
 }
 
 /* Applies to the named map, or to all maps if there is no argument. */
@@ -160,7 +161,7 @@ const struct command command_modify_table[] = {
 	{ "add map *", .run = add_map },
 	{ "del map *", .run = del_map, .needs = NEEDS_MAP_NAMES },
 	{ "del maps", .run = del_maps, .needs = NEEDS_MAP_NAMES },
-	{ "resize map *", .run = resize_map },
+	{ "resize map *", .run = resize_map, .needs = NEEDS_PATH_STATES },
 	{ "reload map *", .run = reload_map, .needs = NEEDS_MAP_NAMES },
 	{ "switchgroup map * group *", .run = switch_group },
 	{ "reset maps stats", .run = reset_stats },

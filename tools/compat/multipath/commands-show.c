@@ -2,6 +2,7 @@
 /* The read-only multipathd commands. */
 #include <errno.h>
 #include <glob.h>
+#include <inttypes.h>
 #include <json-c/json.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -27,15 +28,6 @@ static int show_daemon(const struct command_call *call, struct fault *fault)
 	return 0;
 }
 
-/* Whether any session is still probing its LUNs. */
-static bool is_busy(struct json_object *sessions)
-{
-	for (size_t i = 0; i < length_of(sessions, "sessions"); i++)
-		if (strcmp(text_of(element_of(sessions, "sessions", i), "state"), "probing") == 0)
-			return true;
-	return false;
-}
-
 static int show_status(const struct command_call *call, struct fault *fault)
 {
 	static const struct {
@@ -45,19 +37,26 @@ static int show_status(const struct command_call *call, struct fault *fault)
 		     { "ready", "up" },
 		     { "ghost", "ghost" },
 		     { "undef", "pending" } };
-	const struct multipath_view *view = call->view;
-	unsigned int counts[ARRAY_SIZE(rows)] = { 0 };
+	cleanup(json_putp) struct json_object *status = NULL;
+	int64_t total = 0;
 
-	for (size_t i = 0; i < view->path_count; i++)
-		for (size_t k = 0; k < ARRAY_SIZE(rows); k++)
-			counts[k] += strcmp(multipath_checker_state(&view->paths[i]),
-					    rows[k].word) == 0;
+	if (pathd_call(call->socket, "GetStatus", NULL, MULTIPATH_TIMEOUT_MS, &status, fault) < 0)
+		return fault->code;
+	if (!has(status, "path_states"))
+		return fault_set(fault, -EBADR, PATHD_TOO_OLD);
 	fputs("path checker states:\n", call->out);
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
-		if (counts[i] > 0)
-			fprintf(call->out, "%-20s%u\n", rows[i].state, counts[i]);
-	fprintf(call->out, "\npaths: %zu\nbusy: %s\n", view->path_count,
-		is_busy(view->replies[MULTIPATH_SESSIONS]) ? "True" : "False");
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		int64_t count = 0;
+
+		json_object_object_foreach(member_of(status, "path_states"), state, number)
+			if (strcmp(multipath_checker_word(state), rows[i].word) == 0)
+				count += json_object_get_int64(number);
+		if (count > 0)
+			fprintf(call->out, "%-20s%" PRId64 "\n", rows[i].state, count);
+		total += count;
+	}
+	fprintf(call->out, "\npaths: %" PRId64 "\nbusy: %s\n", total,
+		number_of(member_of(status, "counts"), "sessions_probing") ? "True" : "False");
 	return 0;
 }
 
@@ -191,7 +190,7 @@ static int show_json(const struct command_call *call, struct fault *fault)
 
 const struct command command_show_table[] = {
 	{ "show daemon", .run = show_daemon, .needs = NEEDS_DAEMON },
-	{ "show status", .run = show_status },
+	{ "show status", .run = show_status, .needs = NEEDS_DAEMON },
 	{ "show config", .run = show_config },
 	{ "show config local", .run = show_config },
 	{ "show blacklist", .run = show_blacklist },
@@ -204,13 +203,13 @@ const struct command command_show_table[] = {
 	  .format = "%n %0 %1 %2 %3 %4" },
 	{ "show maps format *", .run = show_maps, .needs_for = needs_of_maps },
 	{ "show maps raw format *", .run = show_maps, .needs_for = needs_of_maps },
-	{ "show maps topology", .run = show_topology },
-	{ "show maps json", .run = show_json },
-	{ "show topology", .run = show_topology },
+	{ "show maps topology", .run = show_topology, .needs = NEEDS_TOPOLOGY },
+	{ "show maps json", .run = show_json, .needs = NEEDS_ADDRESSES },
+	{ "show topology", .run = show_topology, .needs = NEEDS_TOPOLOGY },
 	{ "show map * format *", .run = show_map, .needs_for = needs_of_maps },
 	{ "show map * raw format *", .run = show_map, .needs_for = needs_of_maps },
-	{ "show map * topology", .run = show_topology },
-	{ "show map * json", .run = show_json },
+	{ "show map * topology", .run = show_topology, .needs = NEEDS_TOPOLOGY },
+	{ "show map * json", .run = show_json, .needs = NEEDS_ADDRESSES },
 	{ "show paths", .run = show_paths, .needs_for = needs_of_paths,
 	  .format = "%i %d %D %p %t %T %o %C" },
 	{ "show paths format *", .run = show_paths, .needs_for = needs_of_paths },

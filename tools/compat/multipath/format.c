@@ -57,25 +57,40 @@ static void collect(FILE *fields, const char *format, const struct multipath_wil
 
 		if (item)
 			multipath_field(wildcard, item, field);
-		fwrite(text, 1, strlen(text) + 1, fields);
+		fwrite_unlocked(text, 1, strlen(text) + 1, fields);
 		*column = MAX_OF(*column, (unsigned short)strlen(text));
 	}
+}
+
+/* Prints *@format up to its next known wildcard, and returns that, or NULL at the end. */
+static const struct multipath_wildcard *print_literal(FILE *out, const char **format,
+						      const struct multipath_wildcard *table)
+{
+	const struct multipath_wildcard *wildcard = NULL;
+
+	while (!wildcard && **format) {
+		const char *sign = strchrnul(*format, '%');
+
+		fwrite_unlocked(*format, 1, (size_t)(sign - *format), out);
+		wildcard = *sign ? find(table, sign[1]) : NULL;
+		*format = sign + strnlen(sign, 2);
+	}
+	return wildcard;
 }
 
 /* Expands @format once, with the next of the collected @fields. Returns the remaining ones. */
 static const char *expand(FILE *out, const char *format, const struct multipath_wildcard *table,
 			  const char *fields, const widths width)
 {
-	const char *sign;
+	for (const struct multipath_wildcard *wildcard;
+	     (wildcard = print_literal(out, &format, table));) {
+		const size_t length = strlen(fields);
 
-	for (; (sign = strchr(format, '%')); format = sign + (sign[1] ? 2 : 1)) {
-		fwrite(format, 1, (size_t)(sign - format), out);
-		if (!find(table, sign[1]))
-			continue;
-		fprintf(out, "%-*s", width[(unsigned char)sign[1]], fields);
-		fields += strlen(fields) + 1;
+		fwrite_unlocked(fields, 1, length, out);
+		for (size_t i = length; i < width[(unsigned char)wildcard->letter]; i++)
+			fputc_unlocked(' ', out);
+		fields += length + 1;
 	}
-	fputs(format, out);
 	return fields;
 }
 
@@ -129,15 +144,13 @@ void format_paths(FILE *out, const char *format, bool raw, const struct multipat
 void format_item(FILE *out, const char *format, const struct multipath_wildcard *table,
 		 const struct multipath_item *item)
 {
-	cleanup(freep) char *fields = NULL;
-	size_t size;
-	FILE *collected = open_memstream(&fields, &size);
+	for (const struct multipath_wildcard *wildcard;
+	     (wildcard = print_literal(out, &format, table));) {
+		char field[MULTIPATH_FIELD_SIZE];
 
-	if (!collected)
-		return;
-	collect(collected, format, table, item, (widths){ 0 });
-	if (fclose(collected) == 0)
-		expand(out, format, table, fields, (widths){ 0 });
+		multipath_field(wildcard, item, field);
+		fputs_unlocked(field, out);
+	}
 }
 
 static void list(FILE *out, const char *title, const struct multipath_wildcard *table)

@@ -28,7 +28,7 @@ static const char *device(const struct multipath_item *item)
 
 static void write_device(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", *device(item) ? device(item) : "undef");
+	multipath_copy(field, *device(item) ? device(item) : "undef");
 }
 
 int64_t multipath_no_path_checks(const struct multipath_map *map)
@@ -52,9 +52,9 @@ static void write_queueing(const struct multipath_item *item, char *field)
 
 	clock_gettime(CLOCK_REALTIME, &now);
 	if (member_equals(item, "no_path", "queue"))
-		multipath_put(field, "on");
+		multipath_copy(field, "on");
 	else if (has_stopped_queueing(item))
-		multipath_put(field, "off");
+		multipath_copy(field, "off");
 	else if (until_us > 0)
 		multipath_put(field, "%lld sec", (long long)(until_us / 1000000 - now.tv_sec));
 	else
@@ -63,7 +63,7 @@ static void write_queueing(const struct multipath_item *item, char *field)
 
 static void write_protection(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, flag_of(item->map->map, "read_only") ? "ro" : "rw");
+	multipath_copy(field, flag_of(item->map->map, "read_only") ? "ro" : "rw");
 }
 
 static void write_state(const struct multipath_item *item, char *field)
@@ -72,7 +72,7 @@ static void write_state(const struct multipath_item *item, char *field)
 
 	multipath_disk_text(item->map->view, device(item), "dm/suspended", suspended,
 			    sizeof(suspended));
-	multipath_put(field, *suspended == '1' ? "suspend" : "active");
+	multipath_copy(field, *suspended == '1' ? "suspend" : "active");
 }
 
 static void write_size(const struct multipath_item *item, char *field)
@@ -84,17 +84,16 @@ static void write_features(const struct multipath_item *item, char *field)
 {
 	const bool queues = !has_stopped_queueing(item);
 
-	multipath_put(field, "%s",
-		      has(item->map->map, "features") ? text_of(item->map->map, "features")
-		      : queues                        ? "1 queue_if_no_path"
-						      : "0");
+	multipath_copy(field, has(item->map->map, "features") ? text_of(item->map->map, "features")
+			      : queues                        ? "1 queue_if_no_path"
+							      : "0");
 }
 
 /* pathd's tables specify no hardware handler, because the kernel keeps the one of the disk. */
 static void write_handler(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s",
-		      has(item->map->map, "handler") ? text_of(item->map->map, "handler") : "0");
+	multipath_copy(field,
+		       has(item->map->map, "handler") ? text_of(item->map->map, "handler") : "0");
 }
 
 static void write_path_faults(const struct multipath_item *item, char *field)
@@ -105,13 +104,13 @@ static void write_path_faults(const struct multipath_item *item, char *field)
 /* pathd does not count table loads. If the device exists, there was at least one. */
 static void write_loads(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, *device(item) ? "1" : "0");
+	multipath_copy(field, *device(item) ? "1" : "0");
 }
 
 /* For the counters that pathd does not have; see DIFFERENCES in pathd-multipath(8). */
 static void write_zero(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "0");
+	multipath_copy(field, "0");
 }
 
 static const char *text_or_placeholder(const struct multipath_item *item, const char *member)
@@ -129,12 +128,12 @@ static void write_product(const struct multipath_item *item, char *field)
 
 static void write_foreign(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "--");
+	multipath_copy(field, "--");
 }
 
 static void write_vpd_page(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "[undef]");
+	multipath_copy(field, "[undef]");
 }
 
 static void write_max_sectors(const struct multipath_item *item, char *field)
@@ -183,7 +182,7 @@ static void write_selector(const struct multipath_item *item, char *field)
 	const struct policy_ops *policy = policy_find(text_of(item->map->map, "policy"));
 
 	if (has(item->map->map, "path_selector")) {
-		multipath_put(field, "%s", text_of(item->map->map, "path_selector"));
+		multipath_copy(field, text_of(item->map->map, "path_selector"));
 		return;
 	}
 	multipath_put(field, "%s 0",
@@ -218,14 +217,14 @@ static void write_group_state(const struct multipath_item *item, char *field)
 	for (size_t i = 0; i < item->map->path_count; i++)
 		active |= multipath_group_of(&item->map->paths[i]) == group &&
 			  flag_of(item->map->paths[i].path, "in_use");
-	multipath_put(field, active ? "active" : "enabled");
+	multipath_copy(field, active ? "active" : "enabled");
 }
 
 static void write_group_marginal(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, strcmp(text_of(item->path->path, "state"), "marginal") == 0
-				     ? "marginal"
-				     : "normal");
+	multipath_copy(field, strcmp(text_of(item->path->path, "state"), "marginal") == 0
+				      ? "marginal"
+				      : "normal");
 }
 
 const struct multipath_wildcard multipath_group_wildcards[] = {

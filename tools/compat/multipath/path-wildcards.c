@@ -27,6 +27,11 @@ void multipath_put(char *field, const char *format, ...)
 	va_end(arguments);
 }
 
+void multipath_copy(char *field, const char *text)
+{
+	*(char *)mempcpy(field, text, strnlen(text, MULTIPATH_FIELD_SIZE - 1)) = '\0';
+}
+
 void multipath_put_size(char *field, int64_t bytes)
 {
 	const char *unit = "KMGTP";
@@ -45,7 +50,7 @@ void multipath_put_file(char *field, const struct multipath_view *view, const ch
 	char text[MULTIPATH_FIELD_SIZE];
 
 	multipath_disk_text(view, disk, file, text, sizeof(text));
-	multipath_put(field, "%s", *text ? text : fallback);
+	multipath_copy(field, *text ? text : fallback);
 }
 
 void multipath_field(const struct multipath_wildcard *wildcard, const struct multipath_item *item,
@@ -55,9 +60,8 @@ void multipath_field(const struct multipath_wildcard *wildcard, const struct mul
 	if (wildcard->write)
 		wildcard->write(item, field);
 	else
-		multipath_put(field, "%s",
-			      text_of(item->path ? item->path->path : item->map->map,
-				      wildcard->member));
+		multipath_copy(field, text_of(item->path ? item->path->path : item->map->map,
+					      wildcard->member));
 }
 
 int64_t multipath_group_of(const struct multipath_path *path)
@@ -103,19 +107,19 @@ static bool is_iscsi(const struct multipath_item *item)
 
 static void write_wwid(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", text_of(lu(item) ?: item->path->path, "wwid"));
+	multipath_copy(field, text_of(lu(item) ?: item->path->path, "wwid"));
 }
 
 static void write_address(const struct multipath_item *item, char *field)
 {
 	multipath_disk_address(item->path->view, disk(item), field, MULTIPATH_FIELD_SIZE);
 	if (!*field)
-		multipath_put(field, "#:#:#:#");
+		multipath_copy(field, "#:#:#:#");
 }
 
 static void write_disk(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", *disk(item) ? disk(item) : "-");
+	multipath_copy(field, *disk(item) ? disk(item) : "-");
 }
 
 static void write_dev_t(const struct multipath_item *item, char *field)
@@ -139,7 +143,7 @@ static void write_lun(const struct multipath_item *item, char *field)
 
 static void write_target_port_group(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, UNKNOWN);
+	multipath_copy(field, UNKNOWN);
 	if (has(item->path->path, "target_port_group"))
 		multipath_put(field, "0x%04x",
 			      (unsigned int)number_of(item->path->path, "target_port_group"));
@@ -147,7 +151,7 @@ static void write_target_port_group(const struct multipath_item *item, char *fie
 
 static void write_map(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", item->map ? text_of(lu(item), "name") : "[orphan]");
+	multipath_copy(field, item->map ? text_of(lu(item), "name") : "[orphan]");
 }
 
 static void write_protocol(const struct multipath_item *item, char *field)
@@ -166,32 +170,32 @@ static void write_adapter(const struct multipath_item *item, char *field)
 {
 	char *port;
 
-	multipath_put(field, "%s", text_of(item->path->session, "local"));
+	multipath_copy(field, text_of(item->path->session, "local"));
 	port = strrchr(field, ':');
 	if (port)
 		*port = '\0';
 	if (!*field)
-		multipath_put(field, UNKNOWN);
+		multipath_copy(field, UNKNOWN);
 }
 
 static void write_target_node(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", is_iscsi(item) ? text_of(item->path->path, "target") : UNKNOWN);
+	multipath_copy(field, is_iscsi(item) ? text_of(item->path->path, "target") : UNKNOWN);
 }
 
 static void write_target_port(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", is_iscsi(item) ? UNKNOWN : text_of(item->path->path, "target"));
+	multipath_copy(field, is_iscsi(item) ? UNKNOWN : text_of(item->path->path, "target"));
 }
 
 static void write_unknown(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, UNKNOWN);
+	multipath_copy(field, UNKNOWN);
 }
 
 static void write_foreign(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "--");
+	multipath_copy(field, "--");
 }
 
 /* ---- properties of the LUN ---- */
@@ -216,7 +220,7 @@ static void write_size(const struct multipath_item *item, char *field)
 
 static void write_serial(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", text_of(lu(item), "serial"));
+	multipath_copy(field, text_of(lu(item), "serial"));
 }
 
 static void write_max_sectors(const struct multipath_item *item, char *field)
@@ -228,9 +232,9 @@ static void write_max_sectors(const struct multipath_item *item, char *field)
 
 static void write_state(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, !item->map                            ? "undef"
-			     : flag_of(item->path->path, "usable") ? "active"
-								   : "failed");
+	multipath_copy(field, !item->map                            ? "undef"
+			      : flag_of(item->path->path, "usable") ? "active"
+								    : "failed");
 }
 
 static void write_device_state(const struct multipath_item *item, char *field)
@@ -238,12 +242,12 @@ static void write_device_state(const struct multipath_item *item, char *field)
 	char state[32];
 
 	multipath_disk_text(item->path->view, disk(item), "device/state", state, sizeof(state));
-	multipath_put(field, !item->map                 ? "unknown"
-			     : strstr(state, "offline") ? "offline"
-							: "running");
+	multipath_copy(field, !item->map                 ? "unknown"
+			      : strstr(state, "offline") ? "offline"
+							 : "running");
 }
 
-const char *multipath_checker_state(const struct multipath_path *path)
+const char *multipath_checker_word(const char *state)
 {
 	static const struct {
 		const char *state;
@@ -253,26 +257,27 @@ const char *multipath_checker_state(const struct multipath_path *path)
 		{ "failed", "faulty" }, { "admin-failed", "faulty" }, { "down", "faulty" },
 	};
 
-	for (size_t i = 0; i < ARRAY_SIZE(rows) && path->map; i++)
-		if (strcmp(text_of(path->path, "state"), rows[i].state) == 0)
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		if (strcmp(state, rows[i].state) == 0)
 			return rows[i].word;
 	return "undef";
 }
 
 static void write_checker_state(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "%s", multipath_checker_state(item->path));
+	multipath_copy(field,
+		       multipath_checker_word(item->map ? text_of(item->path->path, "state") : ""));
 }
 
 static void write_checker(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, "tur");
+	multipath_copy(field, "tur");
 }
 
 /* pathd checks paths as needed, not on a fixed schedule that could be shown here. */
 static void write_next_check(const struct multipath_item *item, char *field)
 {
-	multipath_put(field, item->map ? ".......... 0/0" : "orphan");
+	multipath_copy(field, item->map ? ".......... 0/0" : "orphan");
 }
 
 static void write_priority(const struct multipath_item *item, char *field)
@@ -284,13 +289,13 @@ static void write_marginal(const struct multipath_item *item, char *field)
 {
 	const bool is_marginal = strcmp(text_of(item->path->path, "state"), "marginal") == 0;
 
-	multipath_put(field, is_marginal ? "marginal" : "normal");
+	multipath_copy(field, is_marginal ? "marginal" : "normal");
 }
 
 static void write_init_state(const struct multipath_item *item, char *field)
 {
-	multipath_put(field,
-		      strcmp(text_of(item->path->path, "state"), "checking") == 0 ? "new" : "ok");
+	multipath_copy(field,
+		       strcmp(text_of(item->path->path, "state"), "checking") == 0 ? "new" : "ok");
 }
 
 const struct multipath_wildcard multipath_path_wildcards[] = {

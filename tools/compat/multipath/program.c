@@ -148,7 +148,8 @@ static int reload(const struct run *run, struct fault *fault)
 	const int result = create_maps(run, fault);
 
 	return result == 0 && map
-		       ? action_resize_map(run->socket, run->view, text_of(map->map, "name"), fault)
+		       ? action_resize_map(run->socket, run->view, text_of(map->map, "name"),
+					   RESIZE_WITH_SESSIONS, fault)
 		       : result;
 }
 

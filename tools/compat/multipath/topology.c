@@ -123,7 +123,7 @@ static void write_text(FILE *out, const char *text)
 {
 	cleanup(json_putp) struct json_object *string = json_object_new_string(text);
 
-	fputs(json_object_to_json_string_ext(string, JSON_C_TO_STRING_NOSLASHESCAPE), out);
+	fputs_unlocked(json_object_to_json_string_ext(string, JSON_C_TO_STRING_NOSLASHESCAPE), out);
 }
 
 /* Prints the members of one object, one per line. The caller prints what follows the last one. */
@@ -137,12 +137,17 @@ static void write_members(FILE *out, int indent, const struct member *members,
 		while (wildcard->letter != members->letter)
 			wildcard++;
 		multipath_field(wildcard, item, field);
-		fprintf(out, "%*s\"%s\" : ", indent, "", members->name);
+		for (int i = 0; i < indent; i++)
+			fputc_unlocked(' ', out);
+		fputc_unlocked('"', out);
+		fputs_unlocked(members->name, out);
+		fputs_unlocked("\" : ", out);
 		if (members->number)
-			fprintf(out, "%lld", strtoll(field, NULL, 10));
+			fputs_unlocked(*field ? field : "0", out);
 		else
 			write_text(out, field);
-		fputs(members[1].name ? ",\n" : "", out);
+		if (members[1].name)
+			fputs_unlocked(",\n", out);
 	}
 }
 

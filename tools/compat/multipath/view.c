@@ -16,8 +16,6 @@
 #include "lib/client.h"
 #include "lib/json.h"
 
-#define TIMEOUT_MS 10000 /* our own limit; the daemon replies immediately, even if storage hangs */
-
 /* ---- linking paths to their maps and sessions ---- */
 
 /*
@@ -103,14 +101,17 @@ static const struct {
 	const char *members;
 } wanted[] = {
 	{ MULTIPATH_MAPS, NEEDS_MAP_NAMES, "name alias wwid device state" },
-	{ MULTIPATH_MAPS, NEEDS_ALL,
-	  "vendor product revision serial size_bytes read_only policy path_selector failback "
-	  "no_path no_path_timeout_ms held_until_us paths_usable key_mode caller_key" },
+	{ MULTIPATH_MAPS, NEEDS_TOPOLOGY,
+	  "vendor product size_bytes read_only policy path_selector no_path paths_usable" },
+	{ MULTIPATH_MAPS, NEEDS_ADDRESSES, "revision failback no_path_timeout_ms held_until_us" },
+	{ MULTIPATH_MAPS, NEEDS_ALL, "serial key_mode caller_key" },
 	{ MULTIPATH_PATHS, NEEDS_PATH_STATES,
 	  "map device state usable alua access target_preferred" },
-	{ MULTIPATH_PATHS, NEEDS_ALL,
-	  "name wwid session target lun group in_use target_port_group failures last_event" },
-	{ MULTIPATH_SESSIONS, NEEDS_ALL, "id state transport target portal local device" },
+	{ MULTIPATH_PATHS, NEEDS_TOPOLOGY, "group in_use" },
+	{ MULTIPATH_PATHS, NEEDS_ADDRESSES, "session target lun failures" },
+	{ MULTIPATH_PATHS, NEEDS_ALL, "name wwid target_port_group last_event" },
+	{ MULTIPATH_SESSIONS, NEEDS_ADDRESSES, "id transport portal local" },
+	{ MULTIPATH_SESSIONS, NEEDS_ALL, "state target device" },
 };
 
 /* Replaces *@out, if @needs requires this reply. Passes @value as the parameter @selector. */
@@ -132,7 +133,8 @@ static int read_reply(const char *socket, enum multipath_needs needs, size_t rep
 		return 0;
 	json_add_text(parameters, selector, value);
 	json_object_put(take(*out));
-	return pathd_call(socket, methods[reply], take(parameters), TIMEOUT_MS, out, fault);
+	return pathd_call(socket, methods[reply], take(parameters), MULTIPATH_TIMEOUT_MS, out,
+			  fault);
 }
 
 static int read_sessions_of_paths(const char *socket, enum multipath_needs needs,
@@ -196,7 +198,8 @@ static int read_all_maps(const char *socket, enum multipath_needs needs, struct 
 	cleanup(json_putp) struct json_object *version = NULL;
 
 	if (needs == NEEDS_DAEMON)
-		return pathd_call(socket, "GetVersion", NULL, TIMEOUT_MS, &version, fault);
+		return pathd_call(socket, "GetVersion", NULL, MULTIPATH_TIMEOUT_MS, &version,
+				  fault);
 	for (size_t i = 0; i < MULTIPATH_REPLY_COUNT; i++)
 		if (read_reply(socket, needs, i, "", NULL, &out->replies[i], fault) < 0)
 			return fault->code;

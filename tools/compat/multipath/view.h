@@ -10,6 +10,9 @@
 
 #include "base/fault.h"
 
+/* Our own limit. The daemon replies immediately, even if storage hangs. */
+constexpr int MULTIPATH_TIMEOUT_MS = 10000;
+
 struct json_object;
 struct multipath_view;
 
@@ -41,9 +44,11 @@ struct multipath_view {
 
 /** The parts of a view. Each includes those before it. */
 enum multipath_needs {
-	NEEDS_DAEMON = -3, /* only that pathd responds */
+	NEEDS_DAEMON = -5, /* only that pathd responds */
 	NEEDS_MAP_NAMES,   /* the names, WWIDs and devices of the maps */
 	NEEDS_PATH_STATES, /* the disks, states and priorities of the paths */
+	NEEDS_TOPOLOGY,    /* the properties of the maps, and the groups of the paths */
+	NEEDS_ADDRESSES,   /* the targets, LUNs and adapters of the paths */
 	NEEDS_ALL,         /* is 0, so that a table's row gets it by default */
 };
 

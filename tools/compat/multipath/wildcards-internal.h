@@ -10,6 +10,9 @@ struct multipath_view;
 /** multipath_put - format the value of a field, truncating it to MULTIPATH_FIELD_SIZE. */
 void multipath_put(char *field, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/** multipath_copy - the same for a plain text, at a tenth of the cost. */
+void multipath_copy(char *field, const char *text);
+
 /** multipath_put_size - format a size, such as "10G" or "1.5T". */
 void multipath_put_size(char *field, int64_t bytes);
 

@@ -47,8 +47,8 @@ int64_t multipath_no_path_checks(const struct multipath_map *map);
 int64_t multipath_group_of(const struct multipath_path *path);
 
 /**
- * multipath_checker_state - return the value of %T: "ready", "ghost", "faulty" or "undef".
+ * multipath_checker_word - return %T for a path's state: "ready", "ghost", "faulty" or "undef".
  *
  * Programs that call multipathd match these words.
  */
-const char *multipath_checker_state(const struct multipath_path *path);
+const char *multipath_checker_word(const char *state);

@@ -93,15 +93,17 @@ static void remove_line(struct record *record, struct record_line *line)
 	record->count--;
 }
 
-/* A new line goes after the lines of earlier keys, and after any unknown keys that follow those. */
+/* A new line goes after that of the nearest earlier key, and after any unknown keys that follow it. */
 static size_t insert_position(const struct record *record, const char *key)
 {
-	const size_t position = key_index(record->kind, key);
-	size_t at = 0;
+	size_t count;
+	const struct record_key *keys = record_keys(record->kind, &count);
+	const struct record_line *before = NULL;
+	size_t at;
 
-	for (size_t i = 0; i < record->count; i++)
-		if (key_index(record->kind, record->lines[i].key) <= position)
-			at = i + 1;
+	for (size_t position = key_index(record->kind, key); position > 0 && !before; position--)
+		before = find_line(record, keys[position - 1].name);
+	at = before ? (size_t)(before - record->lines) + 1 : 0;
 	while (at < record->count && !record_is_valid_key(record->kind, record->lines[at].key))
 		at++;
 	return at;
@@ -239,7 +241,7 @@ struct record *record_new(enum record_kind kind)
 		return NULL;
 	record->kind = kind;
 	for (size_t i = 0; i < count; i++)
-		if (put_value(record, keys[i].name, keys[i].value, true) < 0)
+		if (*keys[i].value && put_value(record, keys[i].name, keys[i].value, true) < 0)
 			return NULL;
 	return take(record);
 }

@@ -113,6 +113,11 @@ enum status report_daemon_error(struct context *context, const char *error,
 	const char *reason = text_of(parameters, "reason");
 	const char *hint = text_of(parameters, "hint");
 
+	if (pathd_is_too_old(error, parameters))
+		return report_error(
+			context,
+			"run `pathd --check-config`, then `systemctl restart pathd`; in the engine data plane, stop the users of the maps first",
+			PATHD_TOO_OLD);
 	if (strcmp(error, SERVICE "InvalidParameter") == 0)
 		return report_invalid_parameter(context, parameters);
 	if (strncmp(error, SERVICE, strlen(SERVICE)) == 0)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 #include <inttypes.h>
 #include <json-c/json.h>
-#include <libsmartcols/libsmartcols.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -186,19 +185,20 @@ void table_request_members(const struct table *table, const struct screen *scree
 static struct json_object *value_of(const struct cell *cell)
 {
 	const char *dot = strchr(cell->member, '.');
-	char outer[32];
+	char outer[32] = "";
 
 	if (!dot)
 		return member_of(cell->row, cell->member);
-	snprintf(outer, sizeof(outer), "%.*s", (int)(dot - cell->member), cell->member);
+	strncat(outer, cell->member, MIN_OF((size_t)(dot - cell->member), sizeof(outer) - 1));
 	return member_of(member_of(cell->row, outer), dot + 1);
 }
 
 void cell_number(struct cell *cell)
 {
-	if (value_of(cell))
-		snprintf(cell->text, sizeof(cell->text), "%" PRId64,
-			 json_object_get_int64(value_of(cell)));
+	struct json_object *value = value_of(cell);
+
+	if (value)
+		snprintf(cell->text, sizeof(cell->text), "%" PRId64, json_object_get_int64(value));
 }
 
 void cell_length(struct cell *cell)
@@ -257,8 +257,8 @@ static char *format_cell(const struct column *column, const struct screen *scree
 	if (column->format)
 		column->format(&cell);
 	else
-		snprintf(cell.text, sizeof(cell.text), "%s",
-			 value_of(&cell) ? json_object_get_string(value_of(&cell)) : "");
+		strncat(cell.text, json_object_get_string(value_of(&cell)) ?: "",
+			sizeof(cell.text) - 1);
 	squeeze(cell.text);
 	text_make_safe(cell.text, screen->utf8);
 	return check_alloc(strdup(*cell.text ? cell.text : "-"));
@@ -303,31 +303,26 @@ static size_t cell_line_length(const char *text, size_t width)
 	return limit;
 }
 
+/* Appends the lines of a row to @lines: a byte with its health, and then each cell with its NUL. */
 static void add_row(const struct table *table, const struct screen *screen, struct json_object *row,
-		    const struct choice *choice, struct libscols_table *lines)
+		    const struct choice *choice, FILE *lines)
 {
-	static const char *const colours[] = {
-		[HEALTH_DEGRADED] = "yellow",
-		[HEALTH_FAILED] = "red",
-	};
-	const char *colour = colours[health_of(table, row)];
+	const enum health health = screen->colour ? health_of(table, row) : HEALTH_OK;
 	char *texts[CHOSEN_MAX];
 	const char *rests[CHOSEN_MAX];
 
 	for (size_t i = 0; i < choice->count; i++)
 		rests[i] = texts[i] = format_cell(choice->columns[i], screen, row);
 	for (bool has_more = true; has_more;) {
-		struct libscols_line *line = check_alloc(scols_table_new_line(lines, NULL));
-
-		if (colour)
-			scols_line_set_color(line, colour);
+		fputc_unlocked((int)health, lines);
 		has_more = false;
 		for (size_t i = 0; i < choice->count; i++) {
 			const size_t length =
 				choice->widths[i] ? cell_line_length(rests[i], choice->widths[i])
 						  : strlen(rests[i]);
 
-			scols_line_refer_data(line, i, check_alloc(strndup(rests[i], length)));
+			fwrite_unlocked(rests[i], 1, length, lines);
+			fputc_unlocked('\0', lines);
 			rests[i] += length + strspn(rests[i] + length, " ");
 			has_more |= *rests[i] != '\0';
 		}
@@ -339,7 +334,7 @@ static void add_row(const struct table *table, const struct screen *screen, stru
 /* With @worst_first, adds the failed rows first, then the degraded ones, then the rest. */
 static void add_rows(const struct table *table, const struct screen *screen,
 		     struct json_object *reply, bool worst_first, const struct choice *choice,
-		     struct libscols_table *lines)
+		     FILE *lines)
 {
 	const size_t count = length_of(reply, table->list);
 
@@ -459,30 +454,42 @@ static void fit(struct choice *choice, size_t max_width, bool may_omit)
 
 /* ---- output ---- */
 
-static struct libscols_table *new_lines(const struct screen *screen, const struct choice *choice,
-					bool headings)
+/* Aligns and prints the @size bytes of @lines, which add_row() describes. No newline follows the last. */
+static void print_aligned(FILE *out, const struct choice *choice, const char *lines, size_t size)
 {
-	struct libscols_table *lines = check_alloc(scols_new_table());
+	static const char *const colours[] = {
+		[HEALTH_OK] = "",
+		[HEALTH_DEGRADED] = "\033[1;33m",
+		[HEALTH_FAILED] = "\033[31m",
+	};
+	size_t widths[CHOSEN_MAX] = { 0 };
 
-	for (size_t i = 0; i < choice->count; i++) {
-		const struct column *column = choice->columns[i];
-		/*
-		 * Leading spaces would look like an empty first column to a script that splits the
-		 * line.
-		 */
-		const int flags = is_number(column) && i > 0 ? SCOLS_FL_RIGHT : 0;
-
-		check_alloc(
-			scols_table_new_column(lines, headings ? column->heading : "", 0, flags));
+	for (const char *next = lines; next < lines + size;) {
+		next++;
+		for (size_t i = 0; i < choice->count; i++, next += strlen(next) + 1)
+			widths[i] = MAX_OF(widths[i], text_width(next));
 	}
-	scols_table_enable_noheadings(lines, !headings);
-	scols_table_enable_noencoding(lines, true); /* format_cell() has sanitized the cells */
-	scols_table_enable_colors(lines, screen->colour);
-	scols_table_set_column_separator(lines, SEPARATOR);
-	scols_table_set_termforce(lines, SCOLS_TERMFORCE_NEVER); /* it would wrap within words */
-	/* Old versions of libsmartcols fail unless the width exceeds that of the separators. */
-	scols_table_set_termwidth(lines, choice->count * strlen(SEPARATOR) + 1);
-	return lines;
+	for (const char *next = lines; next < lines + size;) {
+		const char *colour = colours[(unsigned char)*next++];
+		size_t spaces =
+			0; /* they are printed only before a text, so no line ends in them */
+
+		fputs_unlocked(colour, out);
+		for (size_t i = 0; i < choice->count; i++, next += strlen(next) + 1) {
+			const size_t padding = widths[i] - text_width(next);
+			/* Leading spaces would look like an empty first column to a script. */
+			const size_t before = is_number(choice->columns[i]) && i > 0 ? padding : 0;
+
+			for (spaces += before; spaces > 0 && *next; spaces--)
+				fputc_unlocked(' ', out);
+			fputs_unlocked(next, out);
+			spaces += padding - before + strlen(SEPARATOR);
+		}
+		if (*colour)
+			fputs_unlocked("\033[0m", out);
+		if (next < lines + size)
+			fputc_unlocked('\n', out);
+	}
 }
 
 /* Formats the table as a new string. A @max_width of 0 means no limit. */
@@ -490,20 +497,29 @@ static char *render(const struct table *table, const struct screen *screen,
 		    struct json_object *reply, bool headings, size_t max_width)
 {
 	struct choice choice = { 0 };
-	struct libscols_table *lines;
+	cleanup(freep) char *lines = NULL;
 	char *text = NULL;
+	size_t size, text_size;
+	FILE *out = check_alloc(open_memstream(&lines, &size));
 
 	choose_for(table, screen, &choice);
 	if (max_width) {
 		measure(table, screen, reply, headings, &choice);
 		fit(&choice, max_width, !screen->columns);
 	}
-	lines = new_lines(screen, &choice, headings);
-	add_rows(table, screen, reply, headings && max_width, &choice, lines);
-	if (scols_print_table_to_string(lines, &text) != 0)
+	if (headings) {
+		fputc(HEALTH_OK, out);
+		for (size_t i = 0; i < choice.count; i++)
+			fprintf(out, "%s%c", choice.columns[i]->heading, '\0');
+	}
+	add_rows(table, screen, reply, headings && max_width, &choice, out);
+	if (fclose(out) != 0)
 		abort();
-	scols_unref_table(lines);
-	return check_alloc(text);
+	out = check_alloc(open_memstream(&text, &text_size));
+	print_aligned(out, &choice, lines, size);
+	if (fclose(out) != 0)
+		abort();
+	return text;
 }
 
 void table_print(const struct table *table, const struct screen *screen, struct json_object *reply)

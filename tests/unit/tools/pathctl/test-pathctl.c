@@ -24,6 +24,11 @@
 #include "pathctl/cli/command.h"
 
 /* A fake daemon that records its last call and sends canned replies. */
+#define TOO_OLD                                                                                        \
+	"pathctl: the running pathd is older than this program; restart it to complete the upgrade\n"  \
+	"hint: run `pathd --check-config`, then `systemctl restart pathd`; in the engine data plane, " \
+	"stop the users of the maps first\n"
+
 struct daemon {
 	char dir[64];
 	char path[96];
@@ -348,9 +353,11 @@ static const struct exit_row exit_rows[] = {
 	  STATUS_FAILED, "", "pathctl: policy fastest is not known\nhint: allowed: a, b\n" },
 	{ "a method that the daemon does not implement", "status",
 	  "{\"error\":\"org.varlink.service.MethodNotFound\",\"parameters\":{}}\0", STATUS_FAILED,
-	  "",
-	  "pathctl: pathd does not support this request: MethodNotFound\n"
-	  "hint: pathctl and pathd may be different versions; run `pathctl doctor`\n" },
+	  "", TOO_OLD },
+	{ "a parameter that the daemon does not know", "status",
+	  "{\"error\":\"org.varlink.service.InvalidParameter\",\"parameters\":{"
+	  "\"parameter\":\"new\",\"reason\":\"is not a known parameter\"}}\0",
+	  STATUS_FAILED, "", TOO_OLD },
 	{ "--json also prints an error as JSON", "map show x --json",
 	  "{\"error\":\"org.pathd.Busy\",\"parameters\":{\"reason\":\"r\"}}\0", STATUS_FAILED,
 	  "{\n  \"error\": \"org.pathd.Busy\",\n  \"parameters\": {\n    \"reason\": \"r\"\n  }\n}\n",
@@ -530,9 +537,8 @@ static void terminal_width_and_no_color_are_honoured(void **state)
 		daemon_stop(&daemon);
 		assert_non_null(strstr(output, "MAP  DEVICE  STATE    SIZE  PATHS"));
 		assert_null(strstr(output, "WWID"));
-		if (i == 0) /* old versions of libsmartcols colour each cell separately */
-			assert_non_null(strstr(output, "\x1b[31mb ")
-						?: strstr(output, "\x1b[31mb\x1b[0m "));
+		if (i == 0)
+			assert_non_null(strstr(output, "\x1b[31mb "));
 		else
 			assert_non_null(strstr(output, "\nb "));
 	}

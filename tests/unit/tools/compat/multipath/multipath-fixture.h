@@ -44,7 +44,9 @@ static const struct fake_reply multipath_fixture[] = {
 	  "'target':'iqn.2026-01.org.example:vol0'},"
 	  "{'id':2,'transport':'iscsi','state':'up','local':'192.0.2.2:40001'},"
 	  "{'id':3,'transport':'iscsi','state':'up','local':'[2001:db8::1]:40001'}]}}" },
-	{ "GetStatus", "{'parameters':{'find_multipaths':'no','name_prefix':''}}" },
+	{ "GetStatus",
+	  "{'parameters':{'find_multipaths':'no','name_prefix':'','counts':{'sessions_probing':0},"
+	  "'path_states':{'up':2,'marginal':1,'standby':0,'down':1,'unmapped':1}}}" },
 	{ "GetVersion", "{'parameters':{'plane':'kernel'}}" },
 };
 

@@ -42,6 +42,11 @@ struct row {
 
 static const struct row rows[] = {
 	/* multipathd commands */
+	{ "a list is repeated in full if the daemon cannot select members",
+	  "multipathd show maps raw format %n", .output = "data\n" OTHER_WWID "\n",
+	  .call = "\"members\"",
+	  .reply =
+		  "{\"error\":\"org.varlink.service.InvalidParameter\",\"parameters\":{\"parameter\":\"members\"}}" },
 	{ "add path succeeds for a known path", "multipathd add path /dev/sdb", .output = "ok\n" },
 	{ "add path attaches the LUN of a new disk", "multipathd add path sdf", .output = "ok\n",
 	  .call = "AttachLun\",\"parameters\":{\"target\":\"iqn.2026-01.org.example:vol0\","
@@ -73,9 +78,9 @@ static const struct row rows[] = {
 	  .reply = BUSY, .output = "fail\nmap or partition in use\n" },
 	{ "del map fails for an unknown map", "multipathd del map nothing",
 	  .output = "fail\ndevice not found\n" },
-	{ "resize map rescans the sessions of the map's paths", "multipathd resize map /dev/dm-3",
+	{ "resize map checks only the map's paths", "multipathd resize map /dev/dm-3",
 	  .output = "ok\n",
-	  .call = "Rescan\",\"parameters\":{\"session\":3,\"ignore_devices\":true}" },
+	  .call = "Rescan\",\"parameters\":{\"target\":\"data\",\"volume_only\":true,\"ignore_devices\":true}" },
 	{ "reconfigure does nothing if no file has changed", "multipathd reconfigure",
 	  .output = "ok\n" },
 	{ "disablequeueing map disables queueing", "multipathd disablequeueing map data",
@@ -122,9 +127,9 @@ static const struct row rows[] = {
 	  .status = 1 },
 	{ "creating an existing map is a no-op", "multipath data", .output = "" },
 	{ "-r rescans the map's sessions (Trident)", "multipath -r data", .output = "",
-	  .call = "Rescan\",\"parameters\":{\"session\":3,\"ignore_devices\":true}" },
+	  .call = "Rescan\",\"parameters\":{\"target\":\"data\",\"ignore_devices\":true}" },
 	{ "-r accepts a disk of the map", "multipath -r /dev/sdb", .output = "",
-	  .call = "Rescan\",\"parameters\":{\"session\":3,\"ignore_devices\":true}" },
+	  .call = "Rescan\",\"parameters\":{\"target\":\"data\",\"ignore_devices\":true}" },
 	{ "multipath without arguments rescans all targets", "multipath", .output = "",
 	  .call = "Rescan\",\"parameters\":{\"everything\":true,\"ignore_devices\":true}" },
 	{ "-d does not rescan", "multipath -d -v1", .output = "data\n" OTHER_WWID "\n" },

@@ -90,16 +90,20 @@ static void terminal_output_lists_failed_rows_first(void **state)
 	      "4   d       up              7  ?[2J  no\n");
 }
 
+static void wide_characters_take_two_columns(void **state)
+{
+	check("{\"rows\":[" ROW("1", "倉庫é", "up", "") "]}", (struct screen){ 0 },
+	      "ID  TARGET  STATE  I/O COUNT  NOTE  WELL\n"
+	      "1   倉庫é   up             7  -     no\n");
+}
+
 static void failed_rows_are_red(void **state)
 {
 	char *output = print(rows_text, (struct screen){ .width = 80, .colour = true });
-	/* Old versions of libsmartcols colour each cell separately. */
-	const char *red = strstr(output, "\x1b[31m3   c")
-				  ?: strstr(output, "\x1b[31m3\x1b[0m   \x1b[31mc");
+	const char *red = strstr(output, "\x1b[31m3   c");
 
 	assert_non_null(red);
-	assert_non_null(strstr(output, "\x1b[1;33m2   b")
-				?: strstr(output, "\x1b[1;33m2\x1b[0m   \x1b[1;33mb"));
+	assert_non_null(strstr(output, "no\x1b[0m\n\x1b[1;33m2   b"));
 	assert_null(strstr(strchr(red, '\n'), "\x1b[31m"));
 	assert_non_null(strstr(output, "\n1   a"));
 	free(output);
@@ -229,6 +233,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(non_terminal_output_is_unwrapped_and_unsorted),
 		cmocka_unit_test(terminal_output_lists_failed_rows_first),
+		cmocka_unit_test(wide_characters_take_two_columns),
 		cmocka_unit_test(failed_rows_are_red),
 		cmocka_unit_test(long_names_are_wrapped_not_truncated),
 		cmocka_unit_test(optional_columns_are_dropped_from_the_right),
