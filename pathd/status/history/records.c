@@ -475,7 +475,8 @@ void records_close(struct records *records)
 	struct record *record, *after;
 
 	list_for_each_safe(record, after, &records->all, node) {
-		if (has_id(record) &&
+		/* The next daemon cannot know of a wait, however new the problem that has caused it. */
+		if ((has_id(record) || get_number(record->json, "longest_wait_ms") > 0) &&
 		    (record->state == RECORD_PRESENT || record->state == RECORD_ENDED))
 			store(records, record);
 		drop(record);

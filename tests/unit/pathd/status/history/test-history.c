@@ -146,6 +146,19 @@ static void wait_that_outlasts_its_incident_is_recorded_in_full(void **state)
 	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "45000");
 }
 
+static void wait_just_before_a_restart_is_recorded(void **state)
+{
+	struct fixture *fixture = logged_in(state);
+
+	run_s(fixture, 100);
+	take_down(fixture, 2);
+	fixture->events->map_io_report(fixture->manager, fixture_map(fixture, NULL)->id,
+				       &(struct plane_io_report){ .longest_ms = 9000 });
+	run_s(fixture, 1);
+	fixture_restart(fixture);
+	assert_string_equal(field(fixture, "/0/longest_wait_ms"), "9000");
+}
+
 static void stall_on_a_quiet_host_is_an_incident(void **state)
 {
 	struct fixture *fixture = logged_in(state);
@@ -925,6 +938,7 @@ int main(void)
 		BOTH_PLANES(logins_and_restarts_are_no_incidents),
 		BOTH_PLANES(outage_of_a_portal_is_one_incident_with_its_effect),
 		BOTH_PLANES(wait_that_outlasts_its_incident_is_recorded_in_full),
+		BOTH_PLANES(wait_just_before_a_restart_is_recorded),
 		BOTH_PLANES(stall_on_a_quiet_host_is_an_incident),
 		BOTH_PLANES(stall_after_a_recovery_is_a_further_problem_of_its_incident),
 		BOTH_PLANES(open_incident_names_the_problem_that_is_present),
