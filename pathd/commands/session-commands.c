@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "pathd/cause.h"
+#include "core/command-internal.h"
 #include "internal.h"
 #include "maps/identity/identity.h"
 #include "maps/luns/luns.h"
@@ -55,7 +56,7 @@ static bool is_path_of(const struct path *path, const struct path *volume)
 	return path == volume || (path->map && path->map == volume->map);
 }
 
-/* @only: a path of the only volume to check, without a scan for other LUNs; NULL: all */
+/* @only: a path of the only map to check, without a scan for other LUNs; NULL: all */
 static void rescan(struct nexus *nexus, const struct path *only, struct command *command)
 {
 	const char *name = nexus->portal[0] ? nexus->portal : nexus->target;
@@ -122,6 +123,7 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 		   const struct manager_reply *reply, struct fault *fault)
 {
 	const struct path *volume = which->target ? find_volume(manager, which->target) : NULL;
+	const struct path *only = which->map_only && volume && volume->map ? volume : NULL;
 	struct command *command;
 	struct fault own = { 0 };
 	struct nexus *nexus;
@@ -140,10 +142,12 @@ int manager_rescan(struct manager *manager, const struct manager_session_selecto
 		return nexus_error_not_found(fault);
 	command = command_new(manager, reply);
 	command_await_maps(command, COMMAND_MAPS_RESIZED);
+	if (only && command)
+		command->only_map_id = only->map->id;
 	wwids_file_read(manager);
 	list_for_each(nexus, &manager->maps->nexuses, node)
 		if (is_to_scan(nexus, *which, volume))
-			rescan(nexus, which->volume_only ? volume : NULL, command);
+			rescan(nexus, only, command);
 	command_release(command);
 	return 0;
 }

@@ -165,7 +165,7 @@ static void on_rescan(struct call *call)
 
 	if (!read_selector(call, &selector))
 		return;
-	selector.volume_only = call_flag(call, "volume_only");
+	selector.map_only = call_flag(call, "map_only");
 
 	const char *what = selector_name(&selector);
 	const struct manager_reply reply = call_await_devices(call, "session", what);

@@ -30,8 +30,9 @@ struct command {
 	unsigned int refs;
 	enum command_maps awaits_maps; /* wait for the maps of the sessions in this bitmap: */
 	uint8_t sessions[PLANE_SESSIONS_MAX / 8];
-	uint32_t map_id;           /* also wait for this map; 0: none */
-	uint32_t table_map_id;     /* wait for the table of this map; 0: none */
+	uint32_t only_map_id;  /* of the devices of those sessions, examine only this map; 0: all */
+	uint32_t map_id;       /* also wait for this map; 0: none */
+	uint32_t table_map_id; /* wait for the table of this map; 0: none */
 	uint64_t waiting_since_ms; /* for devices; 0: not waiting yet */
 	struct list parts;
 	struct fault fault;             /* the first error; code 0: none */

@@ -169,7 +169,7 @@ struct manager_session_selector {
 	bool has_session;
 	uint32_t session_id; /* valid if has_session */
 	bool all;
-	bool volume_only;     /* rescan: if ->target is a volume, check no other LUN */
+	bool map_only;        /* rescan: if ->target is a map, check no other LUN */
 	bool keep_used_paths; /* logout: remove no path from a map that is or may be in use */
 	bool keep_required;   /* logout: required volumes and cluster disks count as in use */
 	bool ignore_users;    /* logout: refuse nothing, and let maps in use wait for a new login */

@@ -260,7 +260,7 @@ static bool drop_rejected_hint(struct json_object *call, struct json_object *rep
 {
 	struct json_object *parameters = member_of(call, "parameters");
 	const char *name = text_of(member_of(reply, "parameters"), "parameter");
-	const bool is_hint = strcmp(name, "members") == 0 || strcmp(name, "volume_only") == 0 ||
+	const bool is_hint = strcmp(name, "members") == 0 || strcmp(name, "map_only") == 0 ||
 			     (strcmp(name, "map") == 0 &&
 			      strcmp(text_of(call, "method"), "org.pathd.ListMaps") == 0);
 
@@ -290,7 +290,7 @@ int client_receive(struct client *client, int timeout_ms, struct json_object **r
 
 		if (drop_rejected_hint(client->call, *reply)) {
 			json_object_put(take(*reply));
-			if (send_call(client, fault) < 0)
+			if (connect_client(client, fault) < 0 || send_call(client, fault) < 0)
 				break;
 			continue;
 		}

@@ -146,9 +146,11 @@ int action_resize_map(const char *socket, const struct multipath_view *view, con
 		return no_map(map, fault);
 	parameters = json_object_new_object();
 	json_add_text(parameters, "target", text_of(found->map, "name"));
-	json_add_flag(parameters, "volume_only", scope == RESIZE_ONLY_MAP);
+	json_add_flag(parameters, "map_only", scope == RESIZE_ONLY_MAP);
+	/* The daemon waits for the new size, but that wait must not include other LUNs. */
+	json_add_flag(parameters, "ignore_devices", scope != RESIZE_ONLY_MAP);
 	/* The sessions of some paths may be down, so only the sizes decide. */
-	call_rescan(socket, parameters, &(struct fault){ 0 });
+	call_daemon(socket, "Rescan", parameters, &(struct fault){ 0 });
 	for (int i = 0; i < POLL_TRIES; i++) {
 		if (has_size_of_disks(found))
 			return 0;

@@ -80,7 +80,7 @@ static const struct row rows[] = {
 	  .output = "fail\ndevice not found\n" },
 	{ "resize map checks only the map's paths", "multipathd resize map /dev/dm-3",
 	  .output = "ok\n",
-	  .call = "Rescan\",\"parameters\":{\"target\":\"data\",\"volume_only\":true,\"ignore_devices\":true}" },
+	  .call = "Rescan\",\"parameters\":{\"target\":\"data\",\"map_only\":true}" },
 	{ "reconfigure does nothing if no file has changed", "multipathd reconfigure",
 	  .output = "ok\n" },
 	{ "disablequeueing map disables queueing", "multipathd disablequeueing map data",
