@@ -124,6 +124,12 @@ if "$daemon" --check-config --config "$conf" 2>"$root/conf.log"; then
 else
 	echo "not ok the installed configuration is valid: $(cat "$root/conf.log")"
 fi
+echo '# edited' >"$conf"
+if DESTDIR=$root meson install -C "$build" --no-rebuild >"$root/install.log" 2>&1 && [ "$(<"$conf")" = '# edited' ]; then
+	echo "ok a second installation keeps the edited configuration"
+else
+	echo "not ok a second installation keeps the edited configuration: $(head -1 "$conf")"
+fi
 
 rules=$(find "$root" -name '*-pathd.rules')
 if [ -n "$rules" ] && [ "$(echo "$rules" | xargs grep -l '^# pathd [0-9][0-9.]*$' | wc -l)" -eq 6 ]; then

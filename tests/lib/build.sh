@@ -57,6 +57,9 @@ build_tsan() {
 		compile tsan $(programs_of_directories tsan 'engine|targets')
 }
 
+# For `meson install` with another prefix than /usr.
+build_prefixed() { configure prefixed --prefix=/opt/pathd -Doptimization=0 -Dtests=false && compile prefixed; }
+
 # libFuzzer programs. This is also the check that clang builds everything without a warning.
 build_fuzz() {
 	CC=clang-22 configure fuzz -Doptimization=1 -Dfuzzers=true -Dunit-tests=false "${sanitizers[@]}" && compile fuzz
