@@ -12,8 +12,9 @@ prose() { sed '/^ *```/,/^ *```/d' "$1"; } # PAGE
 missing_from() { grep -vxFf <(echo "$1") | paste -sd ';'; } # LIST: the lines of standard input that are not in it
 
 outline='# pathd
-docs/cockpit.png
 ## Try it
+## Install
+docs/cockpit.png
 ## What it does
 ### Groups the sessions to one LUN
 ```console
@@ -29,7 +30,6 @@ docs/top.svg
 docs/keys.png
 ## Compared with open-iscsi and multipath-tools
 docs/comparison.svg
-## Install
 ## A first session
 ```console
 ## Status and limits
