@@ -83,12 +83,33 @@ pathd_cost query metrics pathd-metrics
 pathd_cost calls api-list-maps "$pathd_run/pathd.sock" ListMaps
 pathd_cost calls cockpit-first-load "$pathd_run/pathd.sock" GetStatus ListMaps ListPaths ListSessions GetStats
 
-cost change multipathd-resize multipathd resize map "$map"
-cost change iscsiadm-rescan iscsiadm -m node -T "$target" -R
 pathd_cost change pathctl-policy-set pathctl policy set "$map" round-robin
-cost change multipath-flush multipath -f "$map"
-cost change multipath-create multipath "/dev/$disk"
+# A periodic check of all paths can coincide with a short change, so the least of three results counts.
+for _ in 1 2 3; do
+	cost change multipathd-resize multipathd resize map "$map"
+	nap 2 # pathd delays a probe that follows another within a second
+	cost change iscsiadm-rescan iscsiadm -m node -T "$target" -R
+	nap 2
+	cost change multipath-flush multipath -f "$map"
+	cost change multipath-create multipath "/dev/$disk"
+	nap 2
+done
 cost change iscsiadm-logout iscsiadm -m node -T "$target" -u
 nap 10
 cost change iscsiadm-login iscsiadm -m node -T "$target" -l
 wait_for_paths
+
+# ---- the fence agent, on a cluster with one node and one shared LUN ----
+
+if [ "$PEER" = pathd ]; then
+	pathctl node set --cluster-id aabbccccbbaa --node-id 1 --nodes 1=a >&2
+	agent=(fence_pathd --plug=a --luns="$(lio_wwid "${backstores[0]}")")
+else
+	printf '%s\n' 'defaults {' 'reservation_key 0x1' '}' >>/etc/multipath.conf
+	multipathd reconfigure >&2
+	wait_for_paths
+	agent=(fence_mpath --plug=1 --devices="/dev/mapper/$map" --store-path=/run/cluster)
+fi
+cost change fence-agent-on "${agent[@]}" --action=on
+cost query fence-agent-status "${agent[@]}" --action=status
+cost query fence-agent-monitor "${agent[@]}" --action=monitor

@@ -65,6 +65,12 @@ equals "resize map succeeds" "$(multipathd resize map "$grown")" ok
 equals "the map has the new size when resize map returns" "$(blockdev --getsize64 "/dev/mapper/$grown")" $((96 << 20))
 lio_resize one 128
 equals "resize map also reads the new size itself" "$(multipathd resize map "$grown") $(blockdev --getsize64 "/dev/mapper/$grown")" "ok $((128 << 20))"
+fault black on 2 && lio_resize one 160
+equals "resize map succeeds if a path has just fallen silent" "$(multipathd resize map "$grown") $(blockdev --getsize64 "/dev/mapper/$grown")" "ok $((160 << 20))"
+fault refuse on 1 && fault reset on 1 && wait_until 10 has_active "$grown" 0
+refused "resize map fails without a path" "no usable path" 1 multipathd resize map "$grown"
+fault black off 2 && fault refuse off 1
+check "both paths return" wait_until 30 has_active "$grown" 2
 
 # ---- failing a path manually, and removing a volume ----
 

@@ -149,9 +149,24 @@ int action_resize_map(const char *socket, const struct multipath_view *view, con
 	json_add_flag(parameters, "map_only", scope == RESIZE_ONLY_MAP);
 	/* The daemon waits for the new size, but that wait must not include other LUNs. */
 	json_add_flag(parameters, "ignore_devices", scope != RESIZE_ONLY_MAP);
-	/* The sessions of some paths may be down, so only the sizes decide. */
-	call_daemon(socket, "Rescan", parameters, &(struct fault){ 0 });
+	if (call_daemon(socket, "Rescan", parameters, &(struct fault){ 0 }) == 0 &&
+	    has_size_of_disks(found))
+		return 0;
+
+	/* Some paths may have failed, also during the rescan. The sizes of the others decide. */
 	for (int i = 0; i < POLL_TRIES; i++) {
+		const struct multipath_query query = { .name = map, .needs = NEEDS_TOPOLOGY };
+		cleanup(multipath_view_free) struct multipath_view now = { 0 };
+
+		if (multipath_view_read(socket, &query, &now, fault) < 0)
+			return fault->code;
+		found = multipath_find_map(&now, map);
+		if (!found)
+			return no_map(map, fault);
+		if (scope == RESIZE_ONLY_MAP && number_of(found->map, "paths_usable") == 0)
+			return fault_set(fault, -ENOTCONN,
+					 "cannot read the size of map %s: it has no usable path",
+					 map);
 		if (has_size_of_disks(found))
 			return 0;
 		usleep(POLL_US);

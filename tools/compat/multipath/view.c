@@ -16,6 +16,12 @@
 #include "lib/client.h"
 #include "lib/json.h"
 
+/* The sysfs directory that was read last. Its lookup costs more than the read of an attribute. */
+struct open_disk {
+	char name[32];
+	int fd;
+};
+
 /* ---- linking paths to their maps and sessions ---- */
 
 /*
@@ -90,6 +96,9 @@ void multipath_view_init(struct multipath_view *out)
 	const char *sys = getenv("PATHD_SYSFS"); /* for tests */
 
 	*out = (struct multipath_view){ .sys = sys ? sys : "/sys" };
+	out->last_disk = malloc(sizeof(*out->last_disk));
+	if (out->last_disk)
+		*out->last_disk = (struct open_disk){ .fd = -1 };
 	out->replies[MULTIPATH_MAPS] = json_tokener_parse("{\"maps\":[]}");
 	out->replies[MULTIPATH_PATHS] = json_tokener_parse("{\"paths\":[]}");
 }
@@ -244,6 +253,9 @@ void multipath_view_free(struct multipath_view *view)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(view->replies); i++)
 		json_object_put(view->replies[i]);
+	if (view->last_disk)
+		closep(&view->last_disk->fd);
+	free(view->last_disk);
 	free(view->maps);
 	free(view->paths);
 	*view = (struct multipath_view){ 0 };
@@ -295,15 +307,30 @@ const struct multipath_path *multipath_find_path(const struct multipath_view *vi
 
 /* ---- sysfs ---- */
 
+/* Returns the sysfs directory of @disk, which stays open until the next call, or -1. */
+static int disk_directory(const struct multipath_view *view, const char *disk)
+{
+	struct open_disk *last = view->last_disk;
+	char path[PATH_MAX];
+
+	if (!last || !*disk)
+		return -1;
+	if (last->fd >= 0 && strcmp(last->name, disk) == 0)
+		return last->fd;
+	closep(&last->fd);
+	snprintf(last->name, sizeof(last->name), "%s", disk);
+	snprintf(path, sizeof(path), "%s/class/block/%s", view->sys, disk);
+	last->fd = open(path, O_PATH | O_CLOEXEC);
+	return last->fd;
+}
+
 const char *multipath_disk_text(const struct multipath_view *view, const char *disk,
 				const char *file, char *out, size_t size)
 {
-	cleanup(closep) int fd = -1;
-	char path[PATH_MAX];
+	cleanup(closep)
+		const int fd = openat(disk_directory(view, disk), file, O_RDONLY | O_CLOEXEC);
 	ssize_t length;
 
-	snprintf(path, sizeof(path), "%s/class/block/%s/%s", view->sys, disk, file);
-	fd = *disk ? open(path, O_RDONLY | O_CLOEXEC) : -1;
 	length = fd >= 0 ? read(fd, out, size - 1) : 0;
 	out[MAX_OF(length, 0)] = '\0';
 	out[strcspn(out, "\n")] = '\0';
@@ -321,14 +348,12 @@ bool multipath_disk_exists(const struct multipath_view *view, const char *disk)
 const char *multipath_disk_address(const struct multipath_view *view, const char *disk, char *out,
 				   size_t size)
 {
-	char path[PATH_MAX];
 	char target[PATH_MAX];
+	const ssize_t length = readlinkat(disk_directory(view, disk), "device", target,
+					  sizeof(target) - 1);
 	const char *last;
-	ssize_t length;
 
 	*out = '\0';
-	snprintf(path, sizeof(path), "%s/class/block/%s/device", view->sys, disk);
-	length = *disk ? readlink(path, target, sizeof(target) - 1) : -1;
 	if (length < 0)
 		return out;
 	target[length] = '\0';

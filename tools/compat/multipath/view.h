@@ -33,7 +33,8 @@ struct multipath_path {
 enum { MULTIPATH_MAPS, MULTIPATH_PATHS, MULTIPATH_SESSIONS, MULTIPATH_REPLY_COUNT };
 
 struct multipath_view {
-	const char *sys; /* "/sys", or another directory in tests */
+	const char *sys;             /* "/sys", or another directory in tests */
+	struct open_disk *last_disk; /* private; may be NULL */
 	struct json_object *replies[MULTIPATH_REPLY_COUNT];
 	struct multipath_map *maps;
 	size_t map_count;

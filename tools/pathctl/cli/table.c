@@ -252,8 +252,12 @@ static void squeeze(char *text)
 static char *format_cell(const struct column *column, const struct screen *screen,
 			 struct json_object *row)
 {
-	struct cell cell = { .screen = screen, .row = row, .member = column->member };
+	struct cell cell; /* clearing all of its text would cost more than filling it */
 
+	cell.screen = screen;
+	cell.row = row;
+	cell.member = column->member;
+	*cell.text = '\0';
 	if (column->format)
 		column->format(&cell);
 	else
