@@ -15,7 +15,8 @@ install_man(
 install_data(
   '../CHANGELOG.md', 'glossary.md', 'index.md', 'top.svg',
   'compatibility.md',
-  'comparison.svg', 'fault-sweep.svg', 'limits.md', 'performance.md', 'policies.svg', 'scale.svg',
+  'commands.svg', 'comparison.svg', 'fault-sweep.svg', 'limits.md', 'performance.md',
+  'policies.svg', 'scale.svg',
   'tutorial.md',
   install_dir : get_option('datadir') / 'doc' / 'pathd',
 )

@@ -18,6 +18,8 @@ equals "fault-sweep.svg is drawn from fault-sweep.txt" \
 	"$("$source/tests/bench/plot-fault-sweep" <"$source/docs/fault-sweep.txt" | cmp - "$source/docs/fault-sweep.svg" 2>&1)" ""
 equals "policies.svg is drawn from policies.txt" \
 	"$("$source/tests/bench/plot-policies" <"$source/docs/policies.txt" | cmp - "$source/docs/policies.svg" 2>&1)" ""
+equals "commands.svg is drawn from commands.txt" \
+	"$("$source/tests/bench/plot-commands" <"$source/docs/commands.txt" | cmp - "$source/docs/commands.svg" 2>&1)" ""
 refused "plot-policies draws a table" ">3 MB/s<" 0 "$source/tests/bench/plot-policies" \
 	<<<$'| Second path | Load | Ideal | a | b |\n| --- |\n| equal | mixed | 5 | 1 / 2 | 3 / 4 |'
 refused "a missing curve is an error" verified-shared-black 1 chart "$source/docs/comparison.txt"
