@@ -113,7 +113,10 @@ start_empty_tgtd
 check "a mounted disk is reported if the target restarts without its LUN" after 20 is_unmapped "$disk"
 end_pathd && start_pathd
 check "the next daemon reports the mounted disk too" after 20 has_problem "$disk"
+# Until tgt_lun has set the identifier, the LUN has tgt's default one, and so is another volume.
+kill -STOP "$pathd_pid"
 tgt_lun 1 1 /tmp/tgt.img aaa
+kill -CONT "$pathd_pid"
 check "the problem ends when the LUN is added" after 20 is_ok
 check "the file system works" dd if=/dev/zero of=/run/files/file bs=4k count=1 conv=fsync status=none
 tgt --op delete --mode logicalunit --tid 1 --lun 1

@@ -90,7 +90,7 @@ static const struct {
 	{ "GetStats", 0, describe_map_stats },
 	{ "GetStats", 1, describe_path_stats },
 	{ "GetStats", 2, manager_describe_session_stats },
-	{ "GetStatus", 9, manager_describe_login_failures },
+	{ "GetStatus", 10, manager_describe_login_failures },
 };
 
 /* Validate all lists, and record in @seen which of them are not empty. */
