@@ -120,7 +120,7 @@ static const struct {
 	{ MULTIPATH_PATHS, NEEDS_ADDRESSES, "session target lun failures" },
 	{ MULTIPATH_PATHS, NEEDS_ALL, "name wwid target_port_group last_event" },
 	{ MULTIPATH_SESSIONS, NEEDS_ADDRESSES, "id transport portal local" },
-	{ MULTIPATH_SESSIONS, NEEDS_ALL, "state target device" },
+	{ MULTIPATH_SESSIONS, NEEDS_ALL, "target device" },
 };
 
 /* Replaces *@out, if @needs requires this reply. Passes @value as the parameter @selector. */
